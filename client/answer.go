@@ -58,14 +58,14 @@ func readResponse[T any](resp *http.Response, text []byte) (*T, error) {
 		return nil, readProblem(resp, text)
 	}
 	response := new(T)
-	if json.Unmarshal(text, response) != nil || !complete(response) {
+	if json.Unmarshal(text, response) != nil || !hasRequiredField(response) {
 		return nil, &RefusedError{Status: resp.StatusCode, Detail: http.StatusText(resp.StatusCode)}
 	}
 	return response, nil
 }
 
 // complete reports whether a response has a field that coordsvc always sends.
-func complete(response any) bool {
+func hasRequiredField(response any) bool {
 	switch a := response.(type) {
 	case *rest.HeartbeatReply:
 		return a.HeartbeatTimeoutSeconds > 0
@@ -87,7 +87,7 @@ func complete(response any) bool {
 		return a.Items != nil
 	case *rest.Owners:
 		return a.Owners != nil
-	case *editAnswer:
+	case *editResponse:
 		return a.Added != nil
 	case *rest.OrphanList:
 		return a.Items != nil

@@ -41,7 +41,7 @@ type checkpoint struct {
 }
 
 // change numbers a new save.
-func (c *checkpoint) change() {
+func (c *checkpoint) markChanged() {
 	c.sequence++
 	if c.onChange != nil {
 		c.onChange()
@@ -101,23 +101,23 @@ func (s *Share) Save(value any) error {
 func (c *checkpoint) save(text string) {
 	c.value = text
 	c.hasSaved = true
-	c.change()
+	c.markChanged()
 }
 
 // unlist gives a value a last chance that a limit has refused, or that no step has sent yet.
-func (c *checkpoint) unlist() {
+func (c *checkpoint) markUnlisted() {
 	c.unlisted = true
 	if c.hasSaved && (c.sequence == 0 || c.refusal != "") {
-		c.change()
+		c.markChanged()
 	}
 }
 
 // goOnFrom takes the value of this process's run that was cut off.
-func (c *checkpoint) goOnFrom(own *checkpoint) {
+func (c *checkpoint) continueFrom(own *checkpoint) {
 	c.value = own.value
 	c.hasSaved = true
-	if !own.step.begun { // a step sends it with its first report; an earlier save would delete the step's record
-		c.change()
+	if !own.step.begun {
+		c.markChanged()
 	}
 }
 
@@ -130,7 +130,7 @@ func (c *checkpoint) beginPeriod(at time.Time) {
 // service refuses the value, or the handler's own context ends first.
 func (s *Share) Flush(ctx context.Context) error {
 	var wanted int64
-	err := s.withCheckpoint(func(c *checkpoint) { wanted = s.hurryCheckpoint(c, atOnce) })
+	err := s.withCheckpoint(func(c *checkpoint) { wanted = s.sendCheckpointSoon(c, atOnce) })
 	if err != nil || s.w == nil {
 		return err
 	}
@@ -156,10 +156,10 @@ func (s *Share) Flush(ctx context.Context) error {
 }
 
 // hurryCheckpoint has the newest save sent soon, and returns its number. The lock is held.
-func (s *Share) hurryCheckpoint(c *checkpoint, pace time.Duration) int64 {
+func (s *Share) sendCheckpointSoon(c *checkpoint, pace time.Duration) int64 {
 	c.flushed = c.sequence
 	if s.w != nil && c.unsettled() {
-		s.w.shares.outbox.hurry(s.w, pace)
+		s.w.shares.outbox.requestSend(s.w, pace)
 	}
 	return c.sequence
 }

@@ -43,7 +43,7 @@ func (o *outbox) unsettled(yield func(string, *checkpoint) bool) {
 }
 
 // of returns the checkpoint of a grant, or nil.
-func (o *outbox) of(name string, token int64) *checkpoint {
+func (o *outbox) lookup(name string, token int64) *checkpoint {
 	if c := o.byName[name]; c != nil && c.token == token {
 		return c
 	}
@@ -51,12 +51,12 @@ func (o *outbox) of(name string, token int64) *checkpoint {
 }
 
 // noteLosses looks at the grants that the newest list no longer has.
-func (o *outbox) noteLosses(s *shares) {
+func (o *outbox) recordLostGrants(s *shareSet) {
 	for name, c := range o.byName {
 		if c.unlisted || s.listed[name] == c.token {
 			continue
 		}
-		c.unlist()
+		c.markUnlisted()
 		if s.stops[name].FencingToken != c.token && c.value != "" {
 			o.lost[name] = rest.CheckpointSave{Subscription: name, FencingToken: c.token, JSON: new(c.value)}
 		}
@@ -66,7 +66,7 @@ func (o *outbox) noteLosses(s *shares) {
 // adopt takes the checkpoints of new grants. Under a known token, this process has the newest value itself.
 func (o *outbox) adopt(grants []rest.Grant) {
 	for _, g := range grants {
-		c := o.of(g.Subscription, g.FencingToken)
+		c := o.lookup(g.Subscription, g.FencingToken)
 		if c == nil && g.Checkpoint != nil {
 			c = o.inherit(&g)
 			o.byName[g.Subscription] = c
@@ -85,8 +85,8 @@ func (o *outbox) inherit(g *rest.Grant) *checkpoint {
 	if age := g.Checkpoint.StepAgeSeconds; age != nil {
 		c.steppedAt = time.Now().Add(-seconds(*age))
 	}
-	if own := o.of(name, *cmp.Or(g.Checkpoint.Continues, new(int64(0)))); own != nil && own.value != c.value {
-		c.goOnFrom(own)
+	if own := o.lookup(name, *cmp.Or(g.Checkpoint.Continues, new(int64(0)))); own != nil && own.value != c.value {
+		c.continueFrom(own)
 	}
 	if lost := o.lost[name].JSON; lost != nil && *lost == c.value {
 		delete(o.lost, name)
@@ -95,14 +95,14 @@ func (o *outbox) inherit(g *rest.Grant) *checkpoint {
 }
 
 // forget drops the checkpoints that neither a handler nor the service needs.
-func (o *outbox) forget(s *shares) {
+func (o *outbox) forget(s *shareSet) {
 	maps.DeleteFunc(o.byName, func(name string, c *checkpoint) bool {
 		return s.running[name] == nil && s.listed[name] != c.token && (!c.unsettled() || o.ignored)
 	})
 }
 
 // holding names the stopped subscriptions whose next owners must wait for their last checkpoints.
-func (o *outbox) holding(s *shares) (names []string) {
+func (o *outbox) unsavedStopped(s *shareSet) (names []string) {
 	for name := range o.unsettled {
 		if !o.ignored && s.running[name] == nil {
 			names = append(names, name)
@@ -113,23 +113,23 @@ func (o *outbox) holding(s *shares) (names []string) {
 }
 
 // describe adds checkpoints to a heartbeat: those of stopped handlers, and those that no call for results will take.
-func (o *outbox) describe(m *rest.HeartbeatRequest, s *shares) {
-	names := o.holding(s)
+func (o *outbox) addToHeartbeat(m *rest.HeartbeatRequest, s *shareSet) {
+	names := o.unsavedStopped(s)
 	for _, name := range names {
 		o.byName[name].flushed = o.byName[name].sequence
 	}
 	if !time.Now().Before(o.notBefore) {
 		calls := o.usesCall()
-		names = append(names, o.waiting(s, func(c *checkpoint) bool { return !calls || !c.urgent() })...)
+		names = append(names, o.unsavedRunning(s, func(c *checkpoint) bool { return !calls || !c.urgent() })...)
 	}
-	if saves := o.pack(names); saves != nil {
+	if saves := o.selectForRequest(names); saves != nil {
 		m.Checkpoints = &saves
-		m.Flush = unlessZero(slices.ContainsFunc(names, func(name string) bool { return o.byName[name].urgent() }))
+		m.Flush = nilIfZero(slices.ContainsFunc(names, func(name string) bool { return o.byName[name].urgent() }))
 	}
 }
 
 // waiting names unsettled checkpoints of running handlers, first those that have waited longest.
-func (o *outbox) waiting(s *shares, wanted func(*checkpoint) bool) (names []string) {
+func (o *outbox) unsavedRunning(s *shareSet, wanted func(*checkpoint) bool) (names []string) {
 	for name, c := range o.unsettled {
 		if s.running[name] != nil && wanted(c) {
 			names = append(names, name)
@@ -140,15 +140,15 @@ func (o *outbox) waiting(s *shares, wanted func(*checkpoint) bool) (names []stri
 }
 
 // pack returns the saves that fit into one request, and makes the others urgent.
-func (o *outbox) pack(names []string) (saves []rest.CheckpointSave) {
+func (o *outbox) selectForRequest(names []string) (saves []rest.CheckpointSave) {
 	room := maxSaveBytes
 	for _, name := range names {
 		c := o.byName[name]
-		save := c.message(name)
+		save := c.toSave(name)
 		if c.step.begun && o.takesResults {
 			save.Step = c.step.report()
 		}
-		room -= bytesOf(&save)
+		room -= encodedSize(&save)
 		if room < 0 {
 			c.flushed = c.sequence
 			continue
@@ -157,7 +157,7 @@ func (o *outbox) pack(names []string) (saves []rest.CheckpointSave) {
 		saves = append(saves, save)
 	}
 	for _, save := range o.lost {
-		room -= bytesOf(&save)
+		room -= encodedSize(&save)
 		if room < 0 {
 			break
 		}
@@ -166,12 +166,12 @@ func (o *outbox) pack(names []string) (saves []rest.CheckpointSave) {
 	return saves
 }
 
-func bytesOf(save *rest.CheckpointSave) int {
-	text, _ := json.Marshal(save) // it has only texts and finite numbers
+func encodedSize(save *rest.CheckpointSave) int {
+	text, _ := json.Marshal(save) // cannot fail: it has only strings and finite numbers
 	return len(text) + 1
 }
 
-func (c *checkpoint) message(name string) rest.CheckpointSave {
+func (c *checkpoint) toSave(name string) rest.CheckpointSave {
 	save := rest.CheckpointSave{Subscription: name, FencingToken: c.token, Sequence: c.sequence}
 	if c.hasSaved {
 		save.JSON = new(cmp.Or(c.value, "null"))
@@ -183,7 +183,7 @@ func (c *checkpoint) message(name string) rest.CheckpointSave {
 }
 
 // settle applies the response to a heartbeat that had checkpoints.
-func (o *outbox) settle(w *Worker, reply *rest.HeartbeatReply) {
+func (o *outbox) applyResponse(w *Worker, reply *rest.HeartbeatReply) {
 	if reply.Saved == nil && !o.ignored {
 		w.opts.Logger.Warn("this version of coordsvc keeps no checkpoints; upgrade the service")
 	}
@@ -194,18 +194,18 @@ func (o *outbox) settle(w *Worker, reply *rest.HeartbeatReply) {
 	if o.ignored {
 		clear(o.lost)
 	} else {
-		o.takeReceipts(w, *reply.Saved, reply.CheckpointWaitSeconds)
+		o.applyReceipts(w, *reply.Saved, reply.CheckpointWaitSeconds)
 	}
 }
 
-func (o *outbox) takeReceipts(w *Worker, receipts []rest.CheckpointReceipt, waitSeconds *float64) {
+func (o *outbox) applyReceipts(w *Worker, receipts []rest.CheckpointReceipt, waitSeconds *float64) {
 	for _, receipt := range receipts {
 		o.receiptAt = time.Now()
 		if receipt.Sequence == 0 {
 			delete(o.lost, receipt.Subscription)
 		}
-		if c := o.of(receipt.Subscription, receipt.FencingToken); c != nil && receipt.Sequence > c.settled {
-			c.settle(receipt, w.opts.Logger)
+		if c := o.lookup(receipt.Subscription, receipt.FencingToken); c != nil && receipt.Sequence > c.settled {
+			c.applyReceipt(receipt, w.opts.Logger)
 		}
 	}
 	if waitSeconds != nil {
@@ -213,13 +213,13 @@ func (o *outbox) takeReceipts(w *Worker, receipts []rest.CheckpointReceipt, wait
 	}
 	// Without a newer request to send, those that are left did not fit, or the store did not take them.
 	if o.pace == 0 && !o.calling && (waitSeconds != nil || o.usesCall()) &&
-		len(o.waiting(w.shares, (*checkpoint).urgent)) > 0 {
+		len(o.unsavedRunning(w.shares, (*checkpoint).urgent)) > 0 {
 		o.pace = atOnce
 	}
 	o.schedule(w)
 }
 
-func (c *checkpoint) settle(receipt rest.CheckpointReceipt, log *slog.Logger) {
+func (c *checkpoint) applyReceipt(receipt rest.CheckpointReceipt, log *slog.Logger) {
 	refusal := *cmp.Or(receipt.Refused, new(""))
 	if refusal != "" && refusal != c.refusal {
 		log.Warn("checkpoint not stored", "subscription", receipt.Subscription, "reason", refusal)

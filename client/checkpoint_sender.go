@@ -15,7 +15,7 @@ const (
 	// routine is for an ordinary success. It is gathered, unless the service asks a busy worker for more.
 	routine  = 3 * time.Second
 	gathered = time.Second
-	atOnce   = heldSpacing
+	atOnce   = minLongPollGap
 )
 
 // callPause is how long heartbeats carry all checkpoints after a call for results has failed. They have the retries.
@@ -50,22 +50,22 @@ func (s *sender) untilDue() time.Duration {
 func (s *sender) usesCall() bool { return s.takesResults && s.failedAt.IsZero() }
 
 // followLeader reports all steps again after an upgrade of the service.
-func (o *outbox) followLeader(w *Worker, takesResults bool) {
+func (o *outbox) updateServiceSupport(w *Worker, takesResults bool) {
 	upgraded := takesResults && !o.takesResults
 	o.takesResults = takesResults
 	if !upgraded {
 		return
 	}
-	o.hurry(w, gathered) // heartbeats no longer take what is urgent
+	o.requestSend(w, gathered) // heartbeats no longer carry urgent checkpoints
 	for _, r := range w.shares.running {
 		if r.loop != nil {
-			r.loop.tell(gathered)
+			r.loop.queueReport(gathered)
 		}
 	}
 }
 
 // hurry asks for a request with the urgent checkpoints.
-func (o *outbox) hurry(w *Worker, pace time.Duration) {
+func (o *outbox) requestSend(w *Worker, pace time.Duration) {
 	if o.pace == 0 || pace < o.pace {
 		o.pace = pace
 		o.schedule(w)
@@ -84,14 +84,14 @@ func (o *outbox) schedule(w *Worker) {
 func (w *Worker) sendResults() {
 	o := &w.shares.outbox
 	body := rest.ResultsRequest{Group: &w.opts.Group, InstanceID: w.InstanceID()}
-	w.edit(func(*state) {
+	w.withLock(func(*state) {
 		body.Follows = new(w.shares.follows)
 		body.Checkpoints = o.beginCall(w)
 	})
 	if body.Checkpoints == nil {
 		return
 	}
-	reply, err := ask[rest.ResultsReply](w.beating, w.replicas,
+	reply, err := request[rest.ResultsReply](w.beating, w.replicas,
 		func(ctx context.Context, at *rest.Client) (*http.Response, error) { return at.PostResults(ctx, body) })
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -103,11 +103,11 @@ func (w *Worker) sendResults() {
 		return
 	}
 	o.gatherUntil = time.Now().Add(min(seconds(*cmp.Or(reply.GatherSeconds, new(0.0))), routine))
-	holding := len(o.holding(w.shares))
-	o.takeReceipts(w, reply.Saved, reply.CheckpointWaitSeconds)
-	if len(o.holding(w.shares)) < holding { // its handler has stopped meanwhile, and the next owner waits
-		w.hurry()
-		poke(w.shares.changed)
+	holding := len(o.unsavedStopped(w.shares))
+	o.applyReceipts(w, reply.Saved, reply.CheckpointWaitSeconds)
+	if len(o.unsavedStopped(w.shares)) < holding {
+		w.requestHeartbeat()
+		trySignal(w.shares.changed)
 	}
 }
 
@@ -117,16 +117,16 @@ func (o *outbox) beginCall(w *Worker) []rest.CheckpointSave {
 		return nil
 	}
 	o.pace = 0
-	names := o.waiting(w.shares, (*checkpoint).urgent)
+	names := o.unsavedRunning(w.shares, (*checkpoint).urgent)
 	if names == nil {
 		return nil
 	}
 	o.sentAt = time.Now()
 	if !o.usesCall() {
-		w.hurry()
+		w.requestHeartbeat()
 		return nil
 	}
 	o.calling = true
 	overlooked := func(c *checkpoint) bool { return !c.urgent() && time.Since(c.sentAt) > overlookedAfter }
-	return o.pack(append(names, o.waiting(w.shares, overlooked)...))
+	return o.selectForRequest(append(names, o.unsavedRunning(w.shares, overlooked)...))
 }

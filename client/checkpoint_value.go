@@ -41,7 +41,7 @@ func decodeCheckpoint(text string, into any) error {
 	if stored == nil {
 		return nil
 	}
-	again, _ := json.Marshal(into) // what cannot be encoded cannot be compared
+	again, _ := json.Marshal(into) // if it cannot be encoded, the check for rounding is skipped
 	read := literals.FindAllString(string(again), -1)
 	for _, digits := range stored {
 		float, _ := strconv.ParseFloat(digits, 64)

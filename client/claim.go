@@ -17,7 +17,7 @@ func (w *Worker) Claim(ctx context.Context, subscription string) (Claim, error) 
 }
 
 func (w *Worker) claim(ctx context.Context, subscription string, starting *bool) (Claim, error) {
-	made, err := ask[Claim](ctx, w.replicas, func(ctx context.Context, at *rest.Client) (*http.Response, error) {
+	made, err := request[Claim](ctx, w.replicas, func(ctx context.Context, at *rest.Client) (*http.Response, error) {
 		return at.CreateClaim(ctx, rest.ClaimRequest{
 			Group: &w.opts.Group, InstanceID: w.InstanceID(), Subscription: subscription, Starting: starting,
 		})
@@ -25,13 +25,13 @@ func (w *Worker) claim(ctx context.Context, subscription string, starting *bool)
 	if err != nil {
 		return Claim{}, err
 	}
-	w.hurry()
+	w.requestHeartbeat()
 	return *made, nil
 }
 
 // Release gives a claim back.
 func (w *Worker) Release(ctx context.Context, id string) error {
-	_, err := ask[Claim](ctx, w.replicas, func(ctx context.Context, at *rest.Client) (*http.Response, error) {
+	_, err := request[Claim](ctx, w.replicas, func(ctx context.Context, at *rest.Client) (*http.Response, error) {
 		return at.ReleaseClaim(ctx, id)
 	})
 	return err
@@ -43,14 +43,14 @@ const (
 	// pageSize is the most that the service lists at once.
 	pageSize = 1000
 	// poll is the pause between requests for claims: they do not wait while one claim is ready and not begun.
-	poll = 300 * time.Millisecond
+	claimPollInterval = 300 * time.Millisecond
 	// betweenClaims lets other survivors claim their share.
 	betweenClaims = 10 * time.Millisecond
 )
 
 // takeOver claims what others leave.
 func (w *Worker) takeOver(ctx context.Context) {
-	retry := retries(assumedInterval)
+	retry := newBackoff(assumedInterval)
 	seen := &rest.OrphanList{}
 	for {
 		won := false
@@ -61,14 +61,14 @@ func (w *Worker) takeOver(ctx context.Context) {
 		if err != nil && ctx.Err() == nil {
 			w.opts.Logger.Warn("cannot list orphans", "instance_id", w.InstanceID(), "error", err)
 		}
-		pause := spacing
+		pause := minHeartbeatGap
 		if err == nil && (won || list.Version != nil) {
 			retry.Reset()
 			seen = list
-		} else { // a service without versions answers at once while an unwanted orphan is open
+		} else { // an older service responds at once while any orphan is open, so back off
 			pause = max(retry.NextBackOff(), retryAfter(err))
 		}
-		if !wait(ctx, pause) {
+		if !sleep(ctx, pause) {
 			return
 		}
 	}
@@ -81,10 +81,10 @@ func (w *Worker) claimOrphans(ctx context.Context, orphans []rest.Orphan) (won b
 		names[i] = orphans[i].Subscription
 	}
 	names = unique(names)
-	rand.Shuffle(len(names), func(i, j int) { names[i], names[j] = names[j], names[i] }) // spreads claimants
+	rand.Shuffle(len(names), func(i, j int) { names[i], names[j] = names[j], names[i] })
 	for _, name := range names {
 		would := false
-		w.callback("TakeOver", func() { would = w.opts.TakeOver(name) })
+		w.callSafely("TakeOver", func() { would = w.opts.TakeOver(name) })
 		if !would {
 			continue
 		}
@@ -92,7 +92,7 @@ func (w *Worker) claimOrphans(ctx context.Context, orphans []rest.Orphan) (won b
 		switch {
 		case err == nil:
 			won = true
-			wait(ctx, betweenClaims)
+			sleep(ctx, betweenClaims)
 		case refusalOf(err) == nil:
 			return won, err
 		} // another peer was faster
@@ -102,41 +102,41 @@ func (w *Worker) claimOrphans(ctx context.Context, orphans []rest.Orphan) (won b
 
 // awaitClaims sends a heartbeat as soon as a claim becomes ready. Its response leads to OnClaim.
 func (w *Worker) awaitClaims(ctx context.Context) {
-	for retry := retries(assumedInterval); ctx.Err() == nil; {
-		if len(w.unready()) == 0 {
+	for retry := newBackoff(assumedInterval); ctx.Err() == nil; {
+		if len(w.unreadyClaims()) == 0 {
 			select {
 			case <-ctx.Done():
 			case <-w.claimed:
 			}
 			continue
 		}
-		list, err := askAndWait[rest.ClaimList](ctx, w.replicas, longestWait,
+		list, err := longPoll[rest.ClaimList](ctx, w.replicas, longestWait,
 			func(ctx context.Context, c *rest.Client, waits bool) (*http.Response, error) {
 				return c.ListClaims(ctx, &rest.ListClaimsParams{
 					Group: &w.opts.Group, InstanceID: new(w.InstanceID()), Wait: waitFor(longestWait, waits),
 					State: &[]rest.ClaimState{rest.ClaimStateActive}, Limit: new(pageSize),
 				})
 			})
-		if err != nil { // the regular heartbeats bring the same news, later
-			wait(ctx, max(retry.NextBackOff(), retryAfter(err)))
+		if err != nil { // the regular heartbeats deliver the same information, only later
+			sleep(ctx, max(retry.NextBackOff(), retryAfter(err)))
 			continue
 		}
 		retry.Reset()
-		changed := w.unready()
+		changed := w.unreadyClaims()
 		for i := range list.Items {
 			if !list.Items[i].Ready {
 				delete(changed, list.Items[i].ID)
 			}
 		}
 		if len(changed) > 0 {
-			w.hurry()
+			w.requestHeartbeat()
 		}
-		wait(ctx, poll)
+		sleep(ctx, claimPollInterval)
 	}
 }
 
 // unready are the ids of the claims that were not ready in the newest response.
-func (w *Worker) unready() map[string]bool {
+func (w *Worker) unreadyClaims() map[string]bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	ids := map[string]bool{}
@@ -153,11 +153,11 @@ func (w *Worker) unready() map[string]bool {
 // awaitWork waits until other orphans of the group can be claimed than those seen.
 func (w *Worker) awaitWork(ctx context.Context, seen *rest.OrphanList) (*rest.OrphanList, error) {
 	longest := longestWait
-	if len(seen.Items) > 0 { // the host may want later what it declined
+	if len(seen.Items) > 0 { // TakeOver may accept later what it has declined
 		longest = assumedInterval
 	}
 	params := rest.ListOrphansParams{Group: &w.opts.Group, Claimable: new(true), Limit: new(pageSize)}
-	list, err := askAndWait[rest.OrphanList](ctx, w.replicas, longest,
+	list, err := longPoll[rest.OrphanList](ctx, w.replicas, longest,
 		func(ctx context.Context, c *rest.Client, waits bool) (*http.Response, error) {
 			first := params
 			first.Wait = waitFor(longest, waits)
@@ -166,7 +166,7 @@ func (w *Worker) awaitWork(ctx context.Context, seen *rest.OrphanList) (*rest.Or
 		})
 	for page := list; err == nil && page.NextCursor != nil; {
 		params.Cursor = page.NextCursor
-		page, err = ask[rest.OrphanList](ctx, w.replicas,
+		page, err = request[rest.OrphanList](ctx, w.replicas,
 			func(ctx context.Context, c *rest.Client) (*http.Response, error) {
 				return c.ListOrphans(ctx, &params)
 			})

@@ -35,17 +35,17 @@ func (w *Worker) drain(life context.Context, ended <-chan struct{}) {
 	if w.shares != nil {
 		w.drainShares(departure.Within)
 	}
-	err := w.contained("OnDrain", func() error { return w.opts.drained(within, w, departure) })
+	err := w.callWithRecover("OnDrain", func() error { return w.opts.runOnDrain(within, w, departure) })
 	cancel()
-	w.edit(func(s *state) {
-		s.finished = w.opts.finished(s, err)
+	w.withLock(func(s *state) {
+		s.finished = w.opts.workHasStopped(s, err)
 		s.workEnded = true
 		s.failure = err
 	})
 	if err != nil {
 		w.opts.Logger.Warn("the work ended with an error", "instance_id", w.InstanceID(), "error", err)
 	}
-	w.farewellBy = time.Now().Add(w.farewellTime(began, departure))
+	w.farewellBy = time.Now().Add(w.finalMessageWindow(began, departure))
 	defer time.AfterFunc(time.Until(w.farewellBy), stop).Stop()
 	<-announcer
 	w.stopBeating()
@@ -53,22 +53,22 @@ func (w *Worker) drain(life context.Context, ended <-chan struct{}) {
 }
 
 // farewellTime is for how long the last message is tried from now on.
-func (w *Worker) farewellTime(began time.Time, d Departure) time.Duration {
+func (w *Worker) finalMessageWindow(began time.Time, d Departure) time.Duration {
 	switch {
 	case w.opts.FarewellTimeout > 0 || d.Within == 0:
 		return w.opts.farewellTimeout()
-	case w.Snapshot().Status == "": // the service has never answered, so no work waits
+	case w.Snapshot().Status == "": // the service has never responded, so no work is waiting for this worker
 		return time.Second
 	}
 	return max(time.Until(began.Add(briefOutage)), time.Second)
 }
 
 func (o *Options) farewellTimeout() time.Duration {
-	return orElse(o.FarewellTimeout, DefaultFarewellTimeout)
+	return orDefault(o.FarewellTimeout, DefaultFarewellTimeout)
 }
 
 // drained calls OnDrain; without one the worker has finished when nothing is in flight any more.
-func (o *Options) drained(ctx context.Context, w *Worker, d Departure) error {
+func (o *Options) runOnDrain(ctx context.Context, w *Worker, d Departure) error {
 	if o.OnDrain != nil {
 		return o.OnDrain(ctx, d)
 	}
@@ -89,7 +89,7 @@ func (o *Options) drained(ctx context.Context, w *Worker, d Departure) error {
 }
 
 // finished reports whether all work has stopped when drained has returned err.
-func (o *Options) finished(s *state, err error) bool {
+func (o *Options) workHasStopped(s *state, err error) bool {
 	if err != nil {
 		var known interface{ Finished() bool }
 		return errors.As(err, &known) && known.Finished()
@@ -109,39 +109,39 @@ func (w *Worker) announce(ctx context.Context, began time.Time) {
 	if !w.hasJoined() {
 		return
 	}
-	if w.departure().Within == 0 { // the work has usually ended already: one notification then says both
-		wait(ctx, 10*time.Millisecond)
+	if w.departure().Within == 0 {
+		sleep(ctx, 10*time.Millisecond)
 	}
-	retry := retries(briefRetry)
+	retry := newBackoff(briefRetry)
 	for {
-		err := w.notify(ctx, began)
+		err := w.sendShutdown(ctx, began)
 		if err == nil {
-			w.hurryHandOver()
+			w.resendHandOver()
 			return
 		}
 		if ctx.Err() == nil {
 			w.opts.Logger.Warn("shutdown notification not accepted", "instance_id", w.InstanceID(),
 				"error", err)
-			w.stopShares() // no successor can be arranged
+			w.stopShares() // without the service, no successor can be arranged
 		}
-		if !wait(ctx, max(retry.NextBackOff(), duringBriefOutage(retryAfter(err), began))) {
+		if !sleep(ctx, max(retry.NextBackOff(), duringBriefOutage(retryAfter(err), began))) {
 			return
 		}
 	}
 }
 
 // hurryHandOver repeats a HandOver that came before the announcement: the service counts only later heartbeats.
-func (w *Worker) hurryHandOver() {
-	w.edit(func(s *state) {
+func (w *Worker) resendHandOver() {
+	w.withLock(func(s *state) {
 		if !slices.Equal(s.stopping, s.leftWith) {
-			w.hurry()
+			w.requestHeartbeat()
 		}
 	})
 }
 
 // notify makes one call with a shutdown notification. Its window is what is left of the departure's; none once the
 // work has ended.
-func (w *Worker) notify(ctx context.Context, began time.Time) error {
+func (w *Worker) sendShutdown(ctx context.Context, began time.Time) error {
 	w.mu.Lock()
 	d := *w.state.departure
 	ended := w.state.workEnded
@@ -150,8 +150,8 @@ func (w *Worker) notify(ctx context.Context, began time.Time) error {
 		Group: &w.opts.Group, InstanceID: w.InstanceID(), Incarnation: &w.opts.Incarnation,
 		Subscriptions: new(unique(slices.Concat(w.state.leftWith, w.state.subscriptions))),
 		InFlightCount: w.state.inFlight,
-		Finished:      unlessZero(w.state.finished),
-		Transient:     unlessZero(w.opts.Transient),
+		Finished:      nilIfZero(w.state.finished),
+		Transient:     nilIfZero(w.opts.Transient),
 	}
 	w.mu.Unlock()
 	if failure != nil {
@@ -177,12 +177,12 @@ func (w *Worker) notify(ctx context.Context, began time.Time) error {
 	if ended {
 		limit = w.finalMessageTimeout()
 	}
-	_, err := askWithin[rest.ShutdownReply](ctx, w.replicas, limit,
+	_, err := requestWithTimeout[rest.ShutdownReply](ctx, w.replicas, limit,
 		func(ctx context.Context, at *rest.Client) (*http.Response, error) {
 			return at.PostShutdown(ctx, body)
 		})
 	if err == nil {
-		w.edit(func(s *state) { s.acknowledged = &acknowledgedDeparture{ended: ended} })
+		w.withLock(func(s *state) { s.acknowledged = &acknowledgedDeparture{ended: ended} })
 	}
 	return err
 }
@@ -201,7 +201,7 @@ type acknowledgedDeparture struct {
 }
 
 // farewell reports that the drain has ended, unless the announcement did so already or found no service.
-func (w *Worker) farewell(life context.Context) {
+func (w *Worker) sendFinalNotification(life context.Context) {
 	ctx, cancel := context.WithDeadline(life, w.farewellBy)
 	defer cancel()
 	w.mu.Lock()
@@ -214,14 +214,14 @@ func (w *Worker) farewell(life context.Context) {
 	case acknowledged.ended:
 		return
 	}
-	retry := retries(briefRetry)
+	retry := newBackoff(briefRetry)
 	for {
-		err := w.notify(ctx, time.Now())
+		err := w.sendShutdown(ctx, time.Now())
 		if err == nil {
 			w.sendEmptyHeartbeat(ctx)
 			return
 		}
-		if !wait(ctx, retry.NextBackOff()) {
+		if !sleep(ctx, retry.NextBackOff()) {
 			w.opts.Logger.Warn("final notification not accepted", "instance_id", w.InstanceID(), "error", err)
 			return
 		}
@@ -234,17 +234,17 @@ func (w *Worker) sendEmptyHeartbeat(ctx context.Context) {
 	finished := w.state.finished
 	w.mu.Unlock()
 	if finished {
-		m := w.message()
+		m := w.buildHeartbeat()
 		m.Subscriptions = &[]string{}
 		m.Pending = nil
 		m.InFlightCount = new(int64(0))
 		// Without it, that version waits for a heartbeat timeout.
-		_, _ = w.sendPlain(ctx, m, patience{limit: w.replicas.timeout})
+		_, _ = w.sendPlain(ctx, m, requestTimeouts{limit: w.replicas.timeout})
 	}
 }
 
 // wait is false when the context ended first.
-func wait(ctx context.Context, d time.Duration) bool {
+func sleep(ctx context.Context, d time.Duration) bool {
 	timer := time.NewTimer(d)
 	defer timer.Stop()
 	select {

@@ -39,13 +39,13 @@ type Election struct {
 
 	mu    sync.Mutex
 	epoch int64
-	sent  time.Time // of the request that the lease counts from; zero: not the leader
+	sent  time.Time // when the request was sent that the lease counts from, or zero if this worker does not lead
 	err   error
 }
 
 // Campaign takes part in an election until the worker leaves. It does not wait for the service.
 func (w *Worker) Campaign(c Candidacy) (*Election, error) {
-	c.TTL = orElse(c.TTL, 15*time.Second)
+	c.TTL = orDefault(c.TTL, 15*time.Second)
 	switch {
 	case c.Name == "":
 		return nil, errors.New("client: Candidacy.Name is empty; name the election")
@@ -76,7 +76,7 @@ func (w *Worker) Campaign(c Candidacy) (*Election, error) {
 // Leads reports whether this worker leads now. Call it before each step that only the leader may do. A twentieth of the
 // lease is kept for clocks of different rates; the wall clock counts as well as the monotonic one, which may stand
 // still while a machine sleeps.
-func (e *Election) Leads() bool { return e.left() > 0 }
+func (e *Election) Leads() bool { return e.remainingLease() > 0 }
 
 // Epoch is the number of the newest term of this worker; 0 before the first.
 func (e *Election) Epoch() int64 {
@@ -98,7 +98,7 @@ func (e *Election) Resign() { e.resign() }
 // Done is closed when the candidacy has ended and Lead has returned.
 func (e *Election) Done() <-chan struct{} { return e.done }
 
-func (e *Election) left() time.Duration {
+func (e *Election) remainingLease() time.Duration {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	if e.sent.IsZero() {
@@ -110,7 +110,7 @@ func (e *Election) left() time.Duration {
 }
 
 // set notes a term; the zero time ends it.
-func (e *Election) set(epoch int64, sent time.Time) {
+func (e *Election) setTerm(epoch int64, sent time.Time) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	e.epoch = epoch
@@ -133,20 +133,21 @@ type leadRun struct {
 func (e *Election) run(ctx context.Context) {
 	began := time.Now()
 	giveUp := began.Add(e.c.TTL / 2)
-	retry := retries(time.Second)
+	retry := newBackoff(time.Second)
 	for ctx.Err() == nil {
 		missed, err := e.missedTerm(ctx, began)
 		if missed {
-			e.noteErr(nil)
+			e.setErr(nil)
 			return
 		}
 		sent := time.Now()
 		var attempt *rest.ElectionAttempt
 		if err == nil {
-			attempt, err = e.request(ctx, e.w.opts.RequestTimeout, true)
+			attempt, err = e.acquireOrRenew(ctx, e.w.opts.RequestTimeout, true)
 		}
 		if err != nil {
-			if e.c.Once && (refusalOf(err) != nil || time.Now().After(giveUp)) || !wait(ctx, e.untilRetry(retry, err)) {
+			if e.c.Once && (refusalOf(err) != nil || time.Now().After(giveUp)) ||
+				!sleep(ctx, e.untilRetry(retry, err)) {
 				e.withdraw(err)
 				return
 			}
@@ -155,12 +156,12 @@ func (e *Election) run(ctx context.Context) {
 		if attempt.IsLeader && attempt.Epoch == e.Epoch() {
 			// Its release of that term may still arrive. If it led again, that release would admit a second leader.
 			e.release(attempt.Epoch)
-			wait(ctx, e.untilRetry(retry, nil))
+			sleep(ctx, e.untilRetry(retry, nil))
 			continue
 		}
 		retry.Reset()
 		if attempt.IsLeader {
-			e.set(attempt.Epoch, sent)
+			e.setTerm(attempt.Epoch, sent)
 		}
 		switch {
 		case e.Leads():
@@ -196,9 +197,10 @@ func (e *Election) missedTerm(ctx context.Context, began time.Time) (bool, error
 
 // read returns the election.
 func (e *Election) read(ctx context.Context) (*rest.Election, error) {
-	return ask[rest.Election](ctx, e.w.replicas, func(ctx context.Context, at *rest.Client) (*http.Response, error) {
+	send := func(ctx context.Context, at *rest.Client) (*http.Response, error) {
 		return at.GetElection(ctx, e.c.Name, &rest.GetElectionParams{Group: &e.w.opts.Group})
-	})
+	}
+	return request[rest.Election](ctx, e.w.replicas, send)
 }
 
 // untilRetry returns the wait after an attempt to begin a term has failed.
@@ -213,13 +215,13 @@ func (e *Election) untilRetry(retry *backoff.ExponentialBackOff, err error) time
 func (e *Election) awaitChange(ctx context.Context, version string) {
 	began := time.Now()
 	hold := min(e.c.TTL/3, longestWait)
-	now, err := waitAtTwo[rest.Election](ctx, e.w.replicas, hold,
+	now, err := longPollTwoServers[rest.Election](ctx, e.w.replicas, hold,
 		func(ctx context.Context, at *rest.Client) (*http.Response, error) {
 			return at.GetElection(ctx, e.c.Name,
 				&rest.GetElectionParams{Group: &e.w.opts.Group, Wait: waitFor(hold, true), Version: &version})
 		})
 	if err != nil || now.Version == version { // an early response must not cause a busy loop
-		wait(ctx, time.Until(began.Add(min(hold, time.Second/2))))
+		sleep(ctx, time.Until(began.Add(min(hold, time.Second/2))))
 	}
 }
 
@@ -228,47 +230,49 @@ func (e *Election) serveTerm(ctx context.Context, epoch int64) {
 	leading := e.lead(ctx, epoch)
 	// Frequent renewals leave most of the lease for an outage.
 	interval := e.c.TTL / 10
-	for pause := interval; wait(leading.running, pause) && e.Leads(); {
+	for pause := interval; sleep(leading.running, pause) && e.Leads(); {
 		pause = interval
 		if !e.renew(leading) {
-			pause = beforeDeadline(interval, time.Now().Add(e.left()))
+			pause = beforeDeadline(interval, time.Now().Add(e.remainingLease()))
 		}
 	}
 	leading.stop()
-	<-leading.running.Done() // the next term must not begin before that, or two would run in this process
+	<-leading.running.Done() // wait for Lead to return, or two terms would run in this process at once
 	leading.expiry.Stop()
 	leads := e.Leads()
-	e.set(epoch, time.Time{})
+	e.setTerm(epoch, time.Time{})
 	if e.c.Once || leading.deposed {
 		return
 	}
 	// After an expiry too: if only the responses were lost, the renewals have kept the lease alive.
 	e.release(epoch)
 	if leads {
-		wait(ctx, e.c.TTL/3) // lets another candidate have the next term
+		sleep(ctx, e.c.TTL/3) // lets another candidate have the next term
 	}
 }
 
 // renew extends the term, or ends it if the service has. Without a response, the lease so far goes on.
 func (e *Election) renew(leading *leadRun) (answered bool) {
 	sent := time.Now()
-	switch attempt, err := e.request(leading.running, min(e.w.opts.RequestTimeout, e.c.TTL/3), false); {
+	switch attempt, err := e.acquireOrRenew(leading.running, min(e.w.opts.RequestTimeout, e.c.TTL/3), false); {
 	case err != nil:
 		return false
 	case attempt.IsLeader && attempt.Epoch == leading.epoch && e.Leads(): // a term that has ended never resumes
-		e.set(leading.epoch, sent)
-		leading.expiry.Reset(e.left())
+		e.setTerm(leading.epoch, sent)
+		leading.expiry.Reset(e.remainingLease())
 	default:
 		leading.deposed = !attempt.IsLeader || attempt.Epoch != leading.epoch
-		e.set(leading.epoch, time.Time{})
+		e.setTerm(leading.epoch, time.Time{})
 		leading.stop()
 	}
 	return true
 }
 
-// request acquires or renews the lease. It logs the first failure of a series.
-func (e *Election) request(ctx context.Context, limit time.Duration, starting bool) (*rest.ElectionAttempt, error) {
-	attempt, err := askWithin[rest.ElectionAttempt](ctx, e.w.replicas, limit,
+// acquireOrRenew acquires or renews the lease. It logs the first failure of a series.
+func (e *Election) acquireOrRenew(
+	ctx context.Context, limit time.Duration, starting bool,
+) (*rest.ElectionAttempt, error) {
+	attempt, err := requestWithTimeout[rest.ElectionAttempt](ctx, e.w.replicas, limit,
 		func(ctx context.Context, at *rest.Client) (*http.Response, error) {
 			return at.AcquireElection(ctx, e.c.Name, &rest.AcquireElectionParams{Group: &e.w.opts.Group},
 				rest.AcquireRequest{Identity: e.identity, TTLSeconds: e.c.TTL.Seconds(), Starting: &starting})
@@ -276,11 +280,11 @@ func (e *Election) request(ctx context.Context, limit time.Duration, starting bo
 	if err != nil && ctx.Err() == nil && (e.Err() == nil || refusalOf(err) != nil) {
 		e.w.opts.Logger.Warn("election request failed", "election", e.c.Name, "error", err)
 	}
-	e.noteErr(err)
+	e.setErr(err)
 	return attempt, err
 }
 
-func (e *Election) noteErr(err error) {
+func (e *Election) setErr(err error) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	e.err = err
@@ -291,20 +295,20 @@ func (e *Election) lead(ctx context.Context, epoch int64) *leadRun {
 	ctx, stop := context.WithCancel(ctx)
 	running, returned := context.WithCancel(context.WithoutCancel(ctx))
 	t := &leadRun{epoch: epoch, stop: stop, running: running}
-	t.expiry = time.AfterFunc(e.left(), func() {
-		if e.left() <= 0 { // not renewed meanwhile
+	t.expiry = time.AfterFunc(e.remainingLease(), func() {
+		if e.remainingLease() <= 0 { // the lease was not renewed meanwhile
 			stop()
 		}
 	})
 	context.AfterFunc(ctx, func() {
-		if wait(running, e.w.opts.DrainTimeout) && e.Leads() {
+		if sleep(running, e.w.opts.DrainTimeout) && e.Leads() {
 			e.w.opts.Logger.Warn("the leader has not stopped within the drain timeout; it keeps the election",
 				"election", e.c.Name)
 		}
 	})
 	go func() {
 		defer returned()
-		e.w.callback("Lead", func() { e.c.Lead(ctx, epoch) })
+		e.w.callSafely("Lead", func() { e.c.Lead(ctx, epoch) })
 	}()
 	return t
 }
@@ -320,7 +324,7 @@ func (e *Election) withdraw(failure error) {
 func (e *Election) release(epoch int64) {
 	ctx, cancel := context.WithTimeout(context.Background(), e.w.opts.farewellTimeout())
 	defer cancel()
-	_, err := askWithin[rest.Election](ctx, e.w.replicas, e.w.finalMessageTimeout(),
+	_, err := requestWithTimeout[rest.Election](ctx, e.w.replicas, e.w.finalMessageTimeout(),
 		func(ctx context.Context, at *rest.Client) (*http.Response, error) {
 			return at.ReleaseElection(ctx, e.c.Name, &rest.ReleaseElectionParams{Group: &e.w.opts.Group},
 				rest.ReleaseElectionJSONRequestBody{Identity: e.identity, Epoch: epoch})

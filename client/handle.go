@@ -16,7 +16,7 @@ import (
 
 // handling is what the callbacks have received; only their goroutine has it. It holds no more than the newest response
 // does, but for what was in the one before.
-type handling struct {
+type callbackRunner struct {
 	w          *Worker
 	status     PeerStatus
 	ready      bool
@@ -37,8 +37,8 @@ type ownClaim struct {
 
 // handle calls the handlers, one after the other, about the newest response. Responses that arrive meanwhile are left
 // out but for the newest.
-func (w *Worker) handle(life context.Context) {
-	h := &handling{w: w, claims: map[string]*ownClaim{}, taken: map[string]bool{}, directives: map[string]bool{}}
+func (w *Worker) runCallbacks(life context.Context) {
+	h := &callbackRunner{w: w, claims: map[string]*ownClaim{}, taken: map[string]bool{}, directives: map[string]bool{}}
 	ctx, cancel := context.WithCancel(life)
 	defer cancel()
 	defer context.AfterFunc(w.beating, cancel)()
@@ -56,7 +56,7 @@ func (w *Worker) handle(life context.Context) {
 		h.notifyStatus(ctx, newest.Status)
 		h.notifyReady()
 		h.notifyDirectives(ctx, newest.Directives)
-		if leaving { // it takes nothing on any more
+		if leaving { // a leaving worker takes no new work
 			continue
 		}
 		h.notifyClaims(ctx, newest.Claims)
@@ -64,18 +64,18 @@ func (w *Worker) handle(life context.Context) {
 	}
 }
 
-func (h *handling) notifyStatus(ctx context.Context, status PeerStatus) {
+func (h *callbackRunner) notifyStatus(ctx context.Context, status PeerStatus) {
 	if status == h.status {
 		return
 	}
 	h.status = status
 	if call := h.w.opts.OnStatus; call != nil {
-		h.w.callback("OnStatus", func() { call(ctx, status) })
+		h.w.callSafely("OnStatus", func() { call(ctx, status) })
 	}
 }
 
 // notifyLost stops what other processes have taken over.
-func (h *handling) notifyLost(ctx context.Context, losses []Loss) {
+func (h *callbackRunner) notifyLost(ctx context.Context, losses []Loss) {
 	logged := h.lost
 	call := h.w.opts.OnClaimLost
 	h.lost = map[string]bool{}
@@ -90,7 +90,7 @@ func (h *handling) notifyLost(ctx context.Context, losses []Loss) {
 		}
 		maps.DeleteFunc(h.claims, func(_ string, c *ownClaim) bool { return c.Subscription == l.Subscription })
 		h.w.Cease(l.Subscription)
-		h.w.callback("OnClaimLost", func() {
+		h.w.callSafely("OnClaimLost", func() {
 			call(ctx, Claim{
 				Group: h.w.opts.Group, Subscription: l.Subscription, InstanceID: l.Holder, FencingToken: l.FencingToken,
 				State: rest.ClaimStateRevoked,
@@ -99,7 +99,7 @@ func (h *handling) notifyLost(ctx context.Context, losses []Loss) {
 	}
 }
 
-func (h *handling) notifyDirectives(ctx context.Context, directives []Directive) {
+func (h *callbackRunner) notifyDirectives(ctx context.Context, directives []Directive) {
 	current := map[string]bool{}
 	for _, d := range directives {
 		key := d.Type
@@ -108,13 +108,13 @@ func (h *handling) notifyDirectives(ctx context.Context, directives []Directive)
 		}
 		current[key] = true
 		if call := h.w.opts.OnDirective; call != nil && !h.directives[key] {
-			h.w.callback("OnDirective", func() { call(ctx, d) })
+			h.w.callSafely("OnDirective", func() { call(ctx, d) })
 		}
 	}
 	h.directives = current
 }
 
-func (h *handling) notifyClaims(ctx context.Context, claims []Claim) {
+func (h *callbackRunner) notifyClaims(ctx context.Context, claims []Claim) {
 	current := map[string]bool{}
 	for _, c := range claims {
 		current[c.ID] = true
@@ -124,28 +124,28 @@ func (h *handling) notifyClaims(ctx context.Context, claims []Claim) {
 			h.claims[c.ID] = known
 		}
 		known.Claim = c
-		h.begin(ctx, known)
+		h.startClaimed(ctx, known)
 	}
 	for id, known := range h.claims {
-		if !current[id] && h.over(ctx, known) {
+		if !current[id] && h.confirmClaimEnded(ctx, known) {
 			delete(h.claims, id)
 		}
 	}
 }
 
 // begin starts what was claimed, once.
-func (h *handling) begin(ctx context.Context, known *ownClaim) {
+func (h *callbackRunner) startClaimed(ctx context.Context, known *ownClaim) {
 	call := h.w.opts.OnClaim
 	if call == nil || !known.Ready || known.begun || !h.replaceInheritedToken(ctx, known) {
 		return
 	}
-	h.w.edit(func(s *state) { s.starting = []string{known.Subscription} })
-	defer h.w.edit(func(s *state) { s.starting = nil })
-	if h.w.staying.Err() != nil { // a later drain names the subscription, so that its next owner waits
+	h.w.withLock(func(s *state) { s.starting = []string{known.Subscription} })
+	defer h.w.withLock(func(s *state) { s.starting = nil })
+	if h.w.staying.Err() != nil { // the shutdown notification lists this subscription, so its next owner waits
 		return
 	}
 	if !known.refused {
-		err := h.w.contained("OnClaim", func() error { return call(ctx, known.Claim) })
+		err := h.w.callWithRecover("OnClaim", func() error { return call(ctx, known.Claim) })
 		if err == nil {
 			known.begun = true
 			h.w.Serve(known.Subscription)
@@ -154,13 +154,13 @@ func (h *handling) begin(ctx context.Context, known *ownClaim) {
 		known.refused = true
 		h.w.opts.Logger.Warn("OnClaim failed; releasing the claim", "subscription", known.Subscription, "error", err)
 	}
-	if err := h.w.Release(ctx, known.ID); err != nil { // with the next response again
+	if err := h.w.Release(ctx, known.ID); err != nil { // it is retried after the next response
 		h.w.opts.Logger.Warn("a claim could not be released", "subscription", known.Subscription, "error", err)
 	}
 }
 
 // replaceInheritedToken reports whether the claim's token is fit for a start. If not, the next response tries again.
-func (h *handling) replaceInheritedToken(ctx context.Context, known *ownClaim) bool {
+func (h *callbackRunner) replaceInheritedToken(ctx context.Context, known *ownClaim) bool {
 	if known.Inherited == nil || !*known.Inherited || known.refused {
 		return true
 	}
@@ -169,7 +169,7 @@ func (h *handling) replaceInheritedToken(ctx context.Context, known *ownClaim) b
 		h.w.opts.Logger.Warn("claim not confirmed", "subscription", known.Subscription, "error", err)
 		return false
 	}
-	if renewed.ID != known.ID { // it has ended meanwhile, and this is a new one
+	if renewed.ID != known.ID { // the claim has ended meanwhile, and the request has created a new one
 		return false
 	}
 	known.Claim = renewed
@@ -178,10 +178,11 @@ func (h *handling) replaceInheritedToken(ctx context.Context, known *ownClaim) b
 
 // over looks at a claim that a response did not have any more: another replica may be a moment behind, so its
 // record decides.
-func (h *handling) over(ctx context.Context, known *ownClaim) bool {
-	record, err := ask[Claim](ctx, h.w.replicas, func(ctx context.Context, at *rest.Client) (*http.Response, error) {
+func (h *callbackRunner) confirmClaimEnded(ctx context.Context, known *ownClaim) bool {
+	send := func(ctx context.Context, at *rest.Client) (*http.Response, error) {
 		return at.GetClaim(ctx, known.ID)
-	})
+	}
+	record, err := request[Claim](ctx, h.w.replicas, send)
 	switch refused := refusalOf(err); {
 	case refused != nil && refused.Status == http.StatusNotFound:
 		record = &known.Claim
@@ -191,16 +192,16 @@ func (h *handling) over(ctx context.Context, known *ownClaim) bool {
 	if record.State == rest.ClaimStateDone || known.refused {
 		return true
 	}
-	if known.begun { // another peer has it, or its owner is back
+	if known.begun { // another peer has the subscription, or its old owner is back
 		h.w.Cease(known.Subscription)
 	}
 	if call := h.w.opts.OnClaimLost; call != nil {
-		h.w.callback("OnClaimLost", func() { call(ctx, *record) })
+		h.w.callSafely("OnClaimLost", func() { call(ctx, *record) })
 	}
 	return true
 }
 
-func (h *handling) notifyAssignments(ctx context.Context, assignments []Assignment) {
+func (h *callbackRunner) notifyAssignments(ctx context.Context, assignments []Assignment) {
 	call := h.w.opts.OnAssignment
 	if call == nil {
 		return
@@ -208,14 +209,14 @@ func (h *handling) notifyAssignments(ctx context.Context, assignments []Assignme
 	taken := map[string]bool{}
 	for _, a := range assignments {
 		if !h.taken[a.ID] {
-			if err := h.w.contained("OnAssignment", func() error { return call(ctx, a) }); err != nil {
+			if err := h.w.callWithRecover("OnAssignment", func() error { return call(ctx, a) }); err != nil {
 				h.w.opts.Logger.Warn("OnAssignment failed", "assignment_id", a.ID, "error", err)
 				continue
 			}
 			h.w.Serve(a.Subscriptions...)
 		}
 		taken[a.ID] = true
-		if err := h.w.acknowledge(ctx, a.ID); err != nil { // with the next response again
+		if err := h.w.acknowledge(ctx, a.ID); err != nil { // it is retried after the next response
 			h.w.opts.Logger.Warn("an assignment could not be acknowledged", "assignment_id", a.ID, "error", err)
 		}
 	}
@@ -223,25 +224,25 @@ func (h *handling) notifyAssignments(ctx context.Context, assignments []Assignme
 }
 
 func (w *Worker) acknowledge(ctx context.Context, id string) error {
-	_, err := ask[Assignment](ctx, w.replicas, func(ctx context.Context, at *rest.Client) (*http.Response, error) {
+	_, err := request[Assignment](ctx, w.replicas, func(ctx context.Context, at *rest.Client) (*http.Response, error) {
 		return at.AcknowledgeAssignment(ctx, id)
 	})
 	return err
 }
 
-func (w *Worker) callback(name string, call func()) {
-	_ = w.contained(name, func() error { // a panic was logged
+func (w *Worker) callSafely(name string, call func()) {
+	_ = w.callWithRecover(name, func() error { // a panic has been logged already
 		call()
 		return nil
 	})
 }
 
 // contained calls the host's code; a panic of it is an error.
-func (w *Worker) contained(name string, call func() error) (err error) {
+func (w *Worker) callWithRecover(name string, call func() error) (err error) {
 	defer func() {
 		if p := recover(); p != nil {
 			err = fmt.Errorf("%s: panic: %v", name, p)
-			if _, worded := p.(string); !worded { // a text can be searched for
+			if _, worded := p.(string); !worded {
 				err = fmt.Errorf("%s: panic: %.120s%s", name, fmt.Sprint(p), placeOfPanic())
 			}
 			w.opts.Logger.Error("a handler panicked", "handler", name, "panic", fmt.Sprint(p),

@@ -13,13 +13,13 @@ import (
 // adds a random suffix when it learns that another process uses it.
 func DefaultInstanceID() string {
 	host, _ := os.Hostname()
-	return orElse(host, "worker") + "-" + strconv.Itoa(os.Getpid())
+	return orDefault(host, "worker") + "-" + strconv.Itoa(os.Getpid())
 }
 
 // InstanceID is the id under which the worker reports now: see DefaultInstanceID.
 func (w *Worker) InstanceID() string { return *w.id.Load() }
 
-func (w *Worker) rename() {
+func (w *Worker) changeInstanceID() {
 	old := w.id.Swap(new(w.opts.InstanceID + "-" + randomText(6)))
 	w.opts.Logger.Warn("another process has the same default id; changing it", "from", *old, "to", w.InstanceID())
 }

@@ -33,7 +33,7 @@ type lifeline struct {
 
 // keep opens the lifeline at the server that has answered last, unless it is open. A caller's own HTTP client may reach
 // the service in any way, so it gets none.
-func (l *lifeline) keep(ctx context.Context) {
+func (l *lifeline) ensureOpen(ctx context.Context) {
 	if l.w.opts.HTTPClient != nil || l.busy.Load() && l.id == l.w.InstanceID() {
 		return
 	}
@@ -67,7 +67,7 @@ func (l *lifeline) close() {
 
 // hold returns when the connection has ended. Once connected it has no timeout, which would look like a crash.
 func (l *lifeline) hold(ctx context.Context) error {
-	target, err := url.Parse(l.w.replicas.answering())
+	target, err := url.Parse(l.w.replicas.currentServer())
 	if err != nil {
 		return err
 	}
@@ -77,7 +77,7 @@ func (l *lifeline) hold(ctx context.Context) error {
 	dialer := &net.Dialer{Timeout: connectTimeout}
 	dial := dialer.DialContext
 	if target.Scheme == "https" {
-		dial = (&tls.Dialer{NetDialer: dialer, Config: l.w.replicas.roots.Trust(l.w.replicas.trust)}).DialContext
+		dial = (&tls.Dialer{NetDialer: dialer, Config: l.w.replicas.roots.WithRoots(l.w.replicas.trust)}).DialContext
 	}
 	conn, err := dial(ctx, "tcp", net.JoinHostPort(target.Hostname(), cmp.Or(target.Port(), target.Scheme)))
 	if err != nil {
@@ -89,7 +89,7 @@ func (l *lifeline) hold(ctx context.Context) error {
 	if err := l.send(ctx, conn, target); err != nil {
 		return err
 	}
-	_, err = io.Copy(io.Discard, conn) // with an unread response, the kernel would send a reset instead
+	_, err = io.Copy(io.Discard, conn)
 	return err
 }
 

@@ -31,7 +31,7 @@ const (
 
 // NewMembers uses the Servers, the Group and the credentials of the options. The token needs the scope operator.
 func NewMembers(o Options) (*Members, error) {
-	o.RequestTimeout = orElse(o.RequestTimeout, editTimeout)
+	o.RequestTimeout = orDefault(o.RequestTimeout, editTimeout)
 	o, r, err := connectWithoutWorker(o)
 	if err != nil {
 		return nil, err
@@ -76,7 +76,7 @@ func (m *Members) list(ctx context.Context, prefix string) (map[string]rest.Memb
 		return at.ListMembers(ctx, m.group, &params)
 	}
 	for {
-		page, err := askPatiently[rest.MemberList](ctx, m.replicas, list)
+		page, err := requestWithRateLimitRetry[rest.MemberList](ctx, m.replicas, list)
 		if err != nil {
 			return nil, err
 		}
@@ -94,9 +94,9 @@ func (m *Members) list(ctx context.Context, prefix string) (map[string]rest.Memb
 const maxWaits = 10
 
 // askPatiently waits out the rate limit, or a large Sync would never end. Other limits ask for longer waits.
-func askPatiently[T any](ctx context.Context, at *replicas, send call) (*T, error) {
+func requestWithRateLimitRetry[T any](ctx context.Context, at *replicas, send call) (*T, error) {
 	for waits := 0; ; waits++ {
-		response, err := ask[T](ctx, at, send)
+		response, err := request[T](ctx, at, send)
 		refused, is := errors.AsType[*RefusedError](err)
 		limited := is && refused.Status == http.StatusTooManyRequests && refused.RetryAfter == time.Second
 		if !limited || waits == maxWaits {
@@ -111,7 +111,7 @@ func askPatiently[T any](ctx context.Context, at *replicas, send call) (*T, erro
 }
 
 // editAnswer has a pointer, so that a proxy's empty object is no success.
-type editAnswer struct {
+type editResponse struct {
 	Added   *int `json:"added"`
 	Changed int  `json:"changed"`
 	Removed int  `json:"removed"`
@@ -122,7 +122,7 @@ func (m *Members) edit(ctx context.Context, e rest.MemberEdit, total *Changes) e
 	send := func(ctx context.Context, at *rest.Client) (*http.Response, error) {
 		return at.EditMembers(ctx, m.group, e)
 	}
-	got, err := askPatiently[editAnswer](ctx, m.replicas, send)
+	got, err := requestWithRateLimitRetry[editResponse](ctx, m.replicas, send)
 	if err != nil {
 		return err
 	}

@@ -68,20 +68,20 @@ func (m *Members) SyncWith(ctx context.Context, pattern string, table map[string
 			invalid.Rows[name] = fmt.Errorf("client: the name %q is outside %s", name, pattern)
 		}
 	}
-	if len(table) > 0 && len(invalid.Rows) == len(table) { // the pattern is wrong
+	if len(table) > 0 && len(invalid.Rows) == len(table) { // no name matches, so the pattern is probably wrong
 		return Changes{}, invalid.Unwrap()
 	}
 	had, err := m.list(ctx, prefix)
 	if err != nil {
 		return Changes{}, err
 	}
-	s := syncing{members: m, opts: o, had: had, invalid: invalid}
+	s := memberSync{members: m, opts: o, had: had, invalid: invalid}
 	err = s.run(ctx, table)
 	return s.total, err
 }
 
 // syncing is one call of SyncWith.
-type syncing struct {
+type memberSync struct {
 	members *Members
 	opts    SyncOptions
 	had     map[string]rest.Member
@@ -91,22 +91,22 @@ type syncing struct {
 	total   Changes
 }
 
-func (s *syncing) run(ctx context.Context, table map[string]any) error {
+func (s *memberSync) run(ctx context.Context, table map[string]any) error {
 	missing := slices.DeleteFunc(slices.Sorted(maps.Keys(s.had)), func(name string) bool {
 		_, stays := table[name]
 		return stays
 	})
-	if _, all := resembling(missing, s.invalid.Rows); 2*len(all) > len(s.had) && !s.opts.Force {
+	if _, all := splitByNearMatch(missing, s.invalid.Rows); 2*len(all) > len(s.had) && !s.opts.Force {
 		return fmt.Errorf("%w: %d of %d; use force if that is meant", ErrRemovesMost, len(all), len(s.had))
 	}
 	var doubtful []string
-	doubtful, s.gone = resembling(missing, table)
+	doubtful, s.gone = splitByNearMatch(missing, table)
 	for rows := range slices.Chunk(s.encode(table), editedAtOnce) {
 		if err := s.putValid(ctx, rows); err != nil {
 			return err
 		}
 	}
-	_, renamed := resembling(doubtful, s.invalid.Rows)
+	_, renamed := splitByNearMatch(doubtful, s.invalid.Rows)
 	for names := range slices.Chunk(slices.Concat(s.gone, renamed), editedAtOnce) {
 		if err := s.edit(ctx, []rest.Member{}, names); err != nil {
 			return err
@@ -119,7 +119,7 @@ func (s *syncing) run(ctx context.Context, table map[string]any) error {
 }
 
 // resembling divides names by whether a row has them, apart from case and white space at the ends.
-func resembling[T any](names []string, rows map[string]T) (like, unlike []string) {
+func splitByNearMatch[T any](names []string, rows map[string]T) (like, unlike []string) {
 	isBlank := func(r rune) bool { return unicode.IsSpace(r) || r == '\ufeff' }
 	fold := func(name string) string { return strings.ToLower(strings.TrimFunc(name, isBlank)) }
 	folded := make(map[string]bool, len(rows))
@@ -136,7 +136,7 @@ func resembling[T any](names []string, rows map[string]T) (like, unlike []string
 	return like, unlike
 }
 
-func (s *syncing) encode(table map[string]any) (rows []rest.Member) {
+func (s *memberSync) encode(table map[string]any) (rows []rest.Member) {
 	for _, name := range slices.Sorted(maps.Keys(table)) {
 		if s.invalid.Rows[name] != nil {
 			continue
@@ -156,7 +156,7 @@ func (s *syncing) encode(table map[string]any) (rows []rest.Member) {
 
 // putValid halves a refused request until it has found the invalid rows. With each new name it removes an old one, so a
 // full group has room, and a refused request removes nothing.
-func (s *syncing) putValid(ctx context.Context, rows []rest.Member) error {
+func (s *memberSync) putValid(ctx context.Context, rows []rest.Member) error {
 	replaced := 0
 	for _, row := range rows {
 		if _, known := s.had[row.Subscription]; !known && replaced < len(s.gone) {
@@ -181,9 +181,9 @@ func (s *syncing) putValid(ctx context.Context, rows []rest.Member) error {
 	return s.putValid(ctx, rows[len(rows)/2:])
 }
 
-func (s *syncing) edit(ctx context.Context, put []rest.Member, remove []string) error {
+func (s *memberSync) edit(ctx context.Context, put []rest.Member, remove []string) error {
 	if s.opts.DryRun {
-		s.pretend(put, remove)
+		s.countDryRun(put, remove)
 	} else if err := s.members.edit(ctx, rest.MemberEdit{Put: &put, Remove: &remove}, &s.total); err != nil {
 		return err
 	}
@@ -196,7 +196,7 @@ func (s *syncing) edit(ctx context.Context, put []rest.Member, remove []string) 
 }
 
 // pretend counts an edit here. If it asked the service for a dry run, an older one would carry the edit out.
-func (s *syncing) pretend(put []rest.Member, remove []string) {
+func (s *memberSync) countDryRun(put []rest.Member, remove []string) {
 	s.total.Removed += len(remove)
 	for _, row := range put {
 		if old, known := s.had[row.Subscription]; !known {

@@ -10,7 +10,7 @@ import (
 
 // message is the next heartbeat. It never says that nothing is left while the worker drains: the service would take
 // that for the end.
-func (w *Worker) message() *rest.HeartbeatRequest {
+func (w *Worker) buildHeartbeat() *rest.HeartbeatRequest {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	// After a pause, the timer may not have fired yet. The heartbeat must not report work that is about to stop.
@@ -25,7 +25,7 @@ func (w *Worker) message() *rest.HeartbeatRequest {
 	m.Timestamp = new(time.Now().UTC().Format(time.RFC3339Nano))
 	m.LoadFactor = s.loadFactor
 	m.IsLeader = s.isLeader
-	m.Transient = unlessZero(w.opts.Transient)
+	m.Transient = nilIfZero(w.opts.Transient)
 	if len(s.labels) > 0 {
 		m.Labels = &s.labels
 	}
@@ -39,12 +39,12 @@ func (w *Worker) message() *rest.HeartbeatRequest {
 		}
 	}
 	if w.shares != nil {
-		w.shares.describe(m, &w.opts)
+		w.shares.addToHeartbeat(m, &w.opts)
 	}
 	return m
 }
 
-func unlessZero[T comparable](value T) *T {
+func nilIfZero[T comparable](value T) *T {
 	var zero T
 	if value == zero {
 		return nil
@@ -56,7 +56,7 @@ func unlessZero[T comparable](value T) *T {
 // limits its numbers itself.
 
 // count limits a counter to what every JSON reader can hold exactly.
-func count(n int64) *int64 { return new(min(max(n, 0), 1<<53-1)) }
+func clampCount(n int64) *int64 { return new(min(max(n, 0), 1<<53-1)) }
 
 // loadFactor returns nil for a value that is no load, such as the result of 0/0.
 func loadFactor(f float64) *float64 {

@@ -10,7 +10,7 @@ import (
 )
 
 // offer finds the handler of a subscription. It expands no range, so its size does not depend on theirs.
-type offer struct {
+type handlerTable struct {
 	canServe []string
 	// ranges has the names and the closed ranges.
 	ranges []handledRange
@@ -23,11 +23,11 @@ type handledRange struct {
 	handler Handler
 }
 
-func newOffer(handlers map[string]Handler) (*offer, error) {
+func newHandlerTable(handlers map[string]Handler) (*handlerTable, error) {
 	if len(handlers) == 0 {
 		return nil, errors.New("client: there is no handler; give one for each name or range")
 	}
-	o := &offer{canServe: slices.Sorted(maps.Keys(handlers)), open: map[string]Handler{}}
+	o := &handlerTable{canServe: slices.Sorted(maps.Keys(handlers)), open: map[string]Handler{}}
 	names := 0
 	for _, pattern := range o.canServe {
 		if prefix, isOpen := ranges.Open(pattern); isOpen && handlers[pattern] != nil {
@@ -55,7 +55,7 @@ func newOffer(handlers map[string]Handler) (*offer, error) {
 }
 
 // handlerOf prefers a name or a closed range, and then the open range with the longest prefix. It may return nil.
-func (o *offer) handlerOf(name string) (handler Handler, index string) {
+func (o *handlerTable) handlerOf(name string) (handler Handler, index string) {
 	for _, r := range o.ranges {
 		if index, found := r.Find(name); found {
 			return r.handler, index

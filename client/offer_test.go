@@ -12,7 +12,7 @@ func TestNewOffer_ALargeRangeTakesNoMoreMemory(t *testing.T) { //nolint:parallel
 	allocations := func(pattern string) float64 {
 		handlers := map[string]Handler{pattern: func(context.Context, *Share) error { return nil }}
 		return testing.AllocsPerRun(10, func() {
-			o, err := newOffer(handlers)
+			o, err := newHandlerTable(handlers)
 			require.NoError(t, err)
 			_, index := o.handlerOf("p-1")
 			require.Equal(t, "1", index)

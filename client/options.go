@@ -172,9 +172,9 @@ func (o Options) withDefaults() (Options, error) {
 		}
 	}
 	o.Token = strings.TrimSpace(o.Token) // a secret often ends with a newline
-	o.Group = orElse(o.Group, "default")
-	o.RequestTimeout = orElse(o.RequestTimeout, DefaultRequestTimeout)
-	o.DrainTimeout = orElse(o.DrainTimeout, DefaultDrainTimeout)
+	o.Group = orDefault(o.Group, "default")
+	o.RequestTimeout = orDefault(o.RequestTimeout, DefaultRequestTimeout)
+	o.DrainTimeout = orDefault(o.DrainTimeout, DefaultDrainTimeout)
 	if o.Logger == nil {
 		o.Logger = slog.New(slog.DiscardHandler)
 	}
@@ -187,7 +187,7 @@ func (o Options) withDefaults() (Options, error) {
 
 // connectWithoutWorker completes the options of a caller that sends no heartbeats, and so needs no instance id.
 func connectWithoutWorker(o Options) (Options, *replicas, error) {
-	o.InstanceID = orElse(o.InstanceID, DefaultInstanceID())
+	o.InstanceID = orDefault(o.InstanceID, DefaultInstanceID())
 	o, err := o.withDefaults()
 	if err != nil {
 		return o, nil, err
@@ -208,11 +208,11 @@ func (o Options) checkHandlers() error {
 	case o.AtOnce < 0:
 		return fmt.Errorf("client: Options.AtOnce is %d; give 0 or more", o.AtOnce)
 	}
-	_, err := newOffer(o.Handlers)
+	_, err := newHandlerTable(o.Handlers)
 	return err
 }
 
-func orElse[T comparable](value, otherwise T) T {
+func orDefault[T comparable](value, otherwise T) T {
 	var zero T
 	if value == zero {
 		return otherwise

@@ -55,12 +55,12 @@ func WatchOwners(ctx context.Context, o Options) (*Owners, error) {
 
 func (o *Owners) watch(ctx context.Context, r *replicas, opts *Options) {
 	defer r.http.CloseIdleConnections()
-	retry := retries(time.Second)
+	retry := newBackoff(time.Second)
 	failing := false
 	var seen int64
 	for ctx.Err() == nil {
 		params := rest.GetOwnersParams{Version: new(seen), Wait: new(ownersWait.String())}
-		got, err := waitAtTwo[rest.Owners](ctx, r, ownersWait,
+		got, err := longPollTwoServers[rest.Owners](ctx, r, ownersWait,
 			func(ctx context.Context, at *rest.Client) (*http.Response, error) {
 				return at.GetOwners(ctx, opts.Group, &params)
 			})
@@ -68,7 +68,7 @@ func (o *Owners) watch(ctx context.Context, r *replicas, opts *Options) {
 			opts.Logger.Warn("owners not read; using the last map", "error", err)
 		}
 		failing = err != nil
-		o.take(got, err)
+		o.applyResponse(got, err)
 		if err == nil {
 			seen = got.Version
 			retry.Reset()
@@ -79,7 +79,7 @@ func (o *Owners) watch(ctx context.Context, r *replicas, opts *Options) {
 		case <-time.After(retry.NextBackOff()):
 		}
 	}
-	o.change(func() {
+	o.update(func() {
 		o.byName = nil
 		o.failure = fmt.Errorf("%w: %w", errWatchEnded, ctx.Err())
 	})
@@ -87,8 +87,8 @@ func (o *Owners) watch(ctx context.Context, r *replicas, opts *Options) {
 
 var errWatchEnded = errors.New("client: the watch of the owners has ended")
 
-func (o *Owners) take(got *rest.Owners, err error) {
-	o.change(func() {
+func (o *Owners) applyResponse(got *rest.Owners, err error) {
+	o.update(func() {
 		o.failure = err
 		if err != nil || got.Version < o.version { // a replica that no longer leads may answer late
 			return
@@ -103,7 +103,7 @@ func (o *Owners) take(got *rest.Owners, err error) {
 	})
 }
 
-func (o *Owners) change(edit func()) {
+func (o *Owners) update(edit func()) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	edit()

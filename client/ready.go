@@ -4,7 +4,7 @@ import "time"
 
 // readyForGood is how long a worker must have been ready to stay so. A poison message that arrives long after a
 // rollout must not take all workers out of service.
-const readyForGood = 10 * time.Minute
+const readinessLatchAfter = 10 * time.Minute
 
 // Ready reports whether a heartbeat was answered, and the newest response does not say that this worker's version is
 // failing. After ten minutes of readiness, the worker stays ready. Serve it as the readiness probe.
@@ -15,18 +15,18 @@ func (w *Worker) Ready() bool {
 }
 
 // noteReadiness applies a response. The lock is held.
-func (s *state) noteReadiness(versionFailing bool) {
+func (s *state) updateReadiness(versionFailing bool) {
 	switch {
 	case s.readySince.IsZero():
 		if !versionFailing {
 			s.readySince = time.Now()
 		}
-	case versionFailing && time.Since(s.readySince) < readyForGood:
+	case versionFailing && time.Since(s.readySince) < readinessLatchAfter:
 		s.readySince = time.Time{}
 	}
 }
 
-func (h *handling) notifyReady() {
+func (h *callbackRunner) notifyReady() {
 	ready := h.w.Ready()
 	if ready == h.ready {
 		return
@@ -36,6 +36,6 @@ func (h *handling) notifyReady() {
 		h.w.opts.Logger.Warn("this version is failing, so the worker is not ready")
 	}
 	if call := h.w.opts.OnReady; call != nil {
-		h.w.callback("OnReady", func() { call(ready) })
+		h.w.callSafely("OnReady", func() { call(ready) })
 	}
 }

@@ -75,7 +75,7 @@ func newReplicas(o Options) (*replicas, error) {
 			return nil, fmt.Errorf("client: %s: %w", server, err)
 		}
 		r.servers = append(r.servers, c)
-		r.routes = append(r.routes, route(server, base))
+		r.routes = append(r.routes, describeRoute(server, base))
 	}
 	return r, nil
 }
@@ -100,48 +100,48 @@ func authorize(token, file string) rest.RequestEditorFn {
 }
 
 // answering is the server that answered last.
-func (r *replicas) answering() string { return r.names[r.current.Load()] }
+func (r *replicas) currentServer() string { return r.names[r.current.Load()] }
 
 // passOver makes the next call begin at the next server, because the current one has not answered in time.
-func (r *replicas) passOver() { r.current.Store((r.current.Load() + 1) % int64(len(r.servers))) }
+func (r *replicas) skipCurrent() { r.current.Store((r.current.Load() + 1) % int64(len(r.servers))) }
 
 type (
 	call func(ctx context.Context, at *rest.Client) (*http.Response, error)
 	// waitingCall asks the server to delay its response if waits is true.
-	waitingCall func(ctx context.Context, at *rest.Client, waits bool) (*http.Response, error)
+	longPollCall func(ctx context.Context, at *rest.Client, waits bool) (*http.Response, error)
 )
 
 // ask sends a request to the server that responded last, and fails over to the others until one responds.
-func ask[T any](ctx context.Context, r *replicas, do call) (*T, error) {
-	return askWithin[T](ctx, r, r.timeout, do)
+func request[T any](ctx context.Context, r *replicas, do call) (*T, error) {
+	return requestWithTimeout[T](ctx, r, r.timeout, do)
 }
 
 // askWithin is ask with another limit for each server.
-func askWithin[T any](ctx context.Context, r *replicas, limit time.Duration, do call) (*T, error) {
-	return askInTurn[T](ctx, r, patience{limit: limit},
+func requestWithTimeout[T any](ctx context.Context, r *replicas, limit time.Duration, do call) (*T, error) {
+	return requestWithFailover[T](ctx, r, requestTimeouts{limit: limit},
 		func(ctx context.Context, at *rest.Client, _ bool) (*http.Response, error) { return do(ctx, at) })
 }
 
 // askAndWait is ask for a long poll. Only the first server is asked to wait.
-func askAndWait[T any](ctx context.Context, r *replicas, hold time.Duration, do waitingCall) (*T, error) {
-	return askInTurn[T](ctx, r, patience{limit: r.timeout, hold: hold}, do)
+func longPoll[T any](ctx context.Context, r *replicas, hold time.Duration, do longPollCall) (*T, error) {
+	return requestWithFailover[T](ctx, r, requestTimeouts{limit: r.timeout, hold: hold}, do)
 }
 
 // patience has the timeouts of a request.
-type patience struct {
+type requestTimeouts struct {
 	// limit is for each server. The first has hold in addition.
 	limit, hold time.Duration
 	// until is when the call stops going on to the next server; zero for never.
 	until time.Time
 }
 
-func askInTurn[T any](ctx context.Context, r *replicas, p patience, do waitingCall) (*T, error) {
+func requestWithFailover[T any](ctx context.Context, r *replicas, p requestTimeouts, do longPollCall) (*T, error) {
 	hold := p.hold
 	first := r.current.Load()
 	var failed error
 	for i := range int64(len(r.servers)) {
 		at := (first + i) % int64(len(r.servers))
-		response, err := askOne[T](ctx, r.servers[at], p.limit+hold,
+		response, err := requestOne[T](ctx, r.servers[at], p.limit+hold,
 			func(ctx context.Context, at *rest.Client) (*http.Response, error) { return do(ctx, at, hold > 0) })
 		if !isOutage(err) {
 			r.current.Store(at)
@@ -159,7 +159,7 @@ func askInTurn[T any](ctx context.Context, r *replicas, p patience, do waitingCa
 
 // waitAtTwo sends a long poll to two servers, and returns the first response. So a server that begins to hang delays
 // nothing. The other request ends by itself, because cancelling it would close its connection.
-func waitAtTwo[T any](ctx context.Context, r *replicas, hold time.Duration, do call) (*T, error) {
+func longPollTwoServers[T any](ctx context.Context, r *replicas, hold time.Duration, do call) (*T, error) {
 	type result struct {
 		at       int64
 		response *T
@@ -171,7 +171,7 @@ func waitAtTwo[T any](ctx context.Context, r *replicas, hold time.Duration, do c
 	for i := range count {
 		go func() {
 			at := (first + i) % int64(len(r.servers))
-			response, err := askOne[T](ctx, r.servers[at], r.timeout+hold, do)
+			response, err := requestOne[T](ctx, r.servers[at], r.timeout+hold, do)
 			results <- result{at, response, err}
 		}()
 	}
@@ -185,7 +185,7 @@ func waitAtTwo[T any](ctx context.Context, r *replicas, hold time.Duration, do c
 		failed = errors.Join(failed, r.outageAt(got.at, got.err))
 	}
 	if ctx.Err() == nil {
-		r.passOver() // or a third server would never be asked
+		r.skipCurrent() // otherwise a third server would never be tried
 	}
 	return nil, failed
 }
@@ -202,7 +202,7 @@ func (r *replicas) outageAt(at int64, err error) error {
 	return fmt.Errorf("%s: %w", r.routes[at], err)
 }
 
-func askOne[T any](ctx context.Context, server *rest.Client, limit time.Duration, do call) (*T, error) {
+func requestOne[T any](ctx context.Context, server *rest.Client, limit time.Duration, do call) (*T, error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, limit, fmt.Errorf("no answer within %s", limit))
 	defer cancel()
 	resp, err := do(ctx, server)
@@ -218,7 +218,7 @@ func askOne[T any](ctx context.Context, server *rest.Client, limit time.Duration
 }
 
 // route names a server for errors, with the proxy that the environment sets for it.
-func route(server string, through *http.Client) string {
+func describeRoute(server string, through *http.Client) string {
 	transport, standard := through.Transport.(*http.Transport)
 	target, err := url.Parse(server)
 	if !standard || transport.Proxy == nil || err != nil {

@@ -11,7 +11,7 @@ import (
 const firstRetry = 200 * time.Millisecond
 
 // retries returns the waits after consecutive failures of a request. They double until they reach longest.
-func retries(longest time.Duration) *backoff.ExponentialBackOff {
+func newBackoff(longest time.Duration) *backoff.ExponentialBackOff {
 	return &backoff.ExponentialBackOff{
 		InitialInterval: firstRetry, RandomizationFactor: 0.5, Multiplier: 2, MaxInterval: longest,
 	}
@@ -25,7 +25,7 @@ func beforeDeadline(wait time.Duration, deadline time.Time) time.Duration {
 		return wait
 	}
 	share := left/4 + rand.N(left/12+1) //nolint:gosec // jitter
-	return min(wait, max(share, spacing))
+	return min(wait, max(share, minHeartbeatGap))
 }
 
 const (

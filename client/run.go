@@ -58,19 +58,19 @@ func (s *Share) Own(ctx context.Context) (token int64, err error) {
 	if s.w == nil || !s.w.opts.Staged {
 		return s.Token, nil
 	}
-	s.w.edit(func(*state) {
+	s.w.withLock(func(*state) {
 		s.awaited = true
-		if s.granted == 0 && s.w.limitsLoads() { // it has loaded, so another may
-			s.w.followList()
+		if s.granted == 0 && s.w.limitsConcurrentLoads() { // this handler has finished loading, so another may begin
+			s.w.reconcileHandlers()
 		}
 	})
-	s.w.hurry()
+	s.w.requestHeartbeat()
 	select {
 	case <-ctx.Done():
 		return 0, ctx.Err()
 	case <-s.ownable:
 	}
-	s.w.edit(func(*state) {
+	s.w.withLock(func(*state) {
 		s.Token = s.granted
 		token = s.granted
 	})
@@ -83,7 +83,7 @@ func (s *Share) Ready() {
 		return
 	}
 	owned := false
-	s.w.edit(func(*state) { owned = s.endStart() })
+	s.w.withLock(func(*state) { owned = s.endStart() })
 	if !owned {
 		panic("client: Share.Ready was called before Share.Own")
 	}
@@ -94,7 +94,7 @@ func (s *Share) endStart() (owned bool) {
 	owned = s.Token != 0
 	if owned && s.starting {
 		s.starting = false
-		s.w.followOne(s.Subscription)
+		s.w.reconcileHandler(s.Subscription)
 	}
 	return owned
 }
@@ -112,10 +112,10 @@ func (s *Share) Deadline() (deadline time.Time, ok bool) {
 // Report says how far the subscription is. behind is the age of the oldest message that is not handled; 0 for none.
 // The next heartbeat carries it, so it may be called for every message. After Own, it implies Ready.
 func (s *Share) Report(position int64, behind time.Duration) {
-	if s.w == nil { // a handler's own tests make shares without a worker
+	if s.w == nil { // a handler's unit tests create shares without a worker
 		return
 	}
-	s.w.edit(func(*state) {
+	s.w.withLock(func(*state) {
 		s.countReport()
 		s.work.Position = &position
 		s.work.BehindSeconds = new(behind.Seconds())
@@ -135,7 +135,7 @@ func (s *Share) countReport() {
 // describeWork returns the share's entry in a heartbeat. The service finds a stall by a count of reports that stands
 // still. A step that waits needs no count, once the service knows that it is a step. The lock is held.
 func (s *Share) describeWork() rest.Work {
-	if s.loop == nil || !s.loop.waitsInOrder() {
+	if s.loop == nil || !s.loop.isWaitingNormally() {
 		return s.work
 	}
 	s.countReport()
@@ -154,7 +154,7 @@ const maxLoad = 1e15
 // infinities are ignored.
 func (s *Share) Load(load float64) {
 	if s.w != nil && !math.IsNaN(load) && !math.IsInf(load, 0) {
-		s.w.edit(func(*state) { s.work.Load = new(min(max(load, 0), maxLoad)) })
+		s.w.withLock(func(*state) { s.work.Load = new(min(max(load, 0), maxLoad)) })
 	}
 }
 
@@ -166,9 +166,9 @@ func (s *Share) Load(load float64) {
 // wrong options, and if the service refuses the first heartbeat.
 func Run(ctx context.Context, o Options, handlers map[string]Handler) error {
 	o.Handlers = handlers
-	o.InstanceID = orElse(o.InstanceID, DefaultInstanceID())
+	o.InstanceID = orDefault(o.InstanceID, DefaultInstanceID())
 	if o.Handlers == nil {
-		o.Handlers = map[string]Handler{} // Start names the mistake
+		o.Handlers = map[string]Handler{} // so that Start returns the error for a missing handler
 	}
 	if o.Logger == nil {
 		o.Logger = slog.Default() //nolint:forbidigo // a worker that gets no work must say why

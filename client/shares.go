@@ -20,8 +20,8 @@ const maxReason, maxRefusals = 200, 16 << 10
 const cutOffMargin = 2 * time.Second
 
 // shares makes the running handlers follow the service's list. The worker's lock guards it.
-type shares struct {
-	*offer
+type shareSet struct {
+	*handlerTable
 	// configs has the config of each listed token. The service stops sending it once the subscription runs.
 	configs map[string]grantedConfig
 	// listed has the tokens of the list that has the revision follows.
@@ -31,11 +31,11 @@ type shares struct {
 	prepare map[string]string
 	// stops has the orders of the same list.
 	stops   map[string]rest.Stop
-	running map[string]*running
+	running map[string]*runningHandler
 	outbox  outbox
 	// slots limits the steps that run at a time. It is nil for no limit.
-	slots  *slots
-	firsts firstSteps
+	slots  *stepSemaphore
+	firsts firstStepLimiter
 	// failed stays until the service takes the subscription off the list.
 	failed map[string]failure
 	// stopWhenCutOff: at cutOff, everything stops.
@@ -52,7 +52,7 @@ type grantedConfig struct {
 	json  string
 }
 
-type running struct {
+type runningHandler struct {
 	*Share
 	ask, cancel context.CancelFunc
 	stopping    bool
@@ -64,15 +64,19 @@ type failure struct {
 	reason string
 }
 
-func newShares(o *Options) (*shares, error) {
-	offer, err := newOffer(o.Handlers)
-	return &shares{
-		offer: offer, running: map[string]*running{}, failed: map[string]failure{}, changed: make(chan struct{}, 1),
-		outbox: newOutbox(), slots: newSlots(o.AtOnce),
+func newShareSet(o *Options) (*shareSet, error) {
+	offer, err := newHandlerTable(o.Handlers)
+	return &shareSet{
+		handlerTable: offer,
+		running:      map[string]*runningHandler{},
+		failed:       map[string]failure{},
+		changed:      make(chan struct{}, 1),
+		outbox:       newOutbox(),
+		slots:        newStepSemaphore(o.AtOnce),
 	}, err
 }
 
-func (s *shares) keepConfigs(grants []rest.Grant) {
+func (s *shareSet) keepConfigs(grants []rest.Grant) {
 	before := s.configs
 	s.configs = map[string]grantedConfig{}
 	for _, g := range grants {
@@ -85,8 +89,8 @@ func (s *shares) keepConfigs(grants []rest.Grant) {
 }
 
 // describe fills in the keys of placement.
-func (s *shares) describe(m *rest.HeartbeatRequest, o *Options) {
-	pending := append([]string{}, slices.DeleteFunc(s.outbox.holding(s), s.hasNoPlaceFor)...)
+func (s *shareSet) addToHeartbeat(m *rest.HeartbeatRequest, o *Options) {
+	pending := append([]string{}, slices.DeleteFunc(s.outbox.unsavedStopped(s), s.mustOmit)...)
 	var unproved []string
 	prepared := []string{}
 	work := map[string]rest.Work{}
@@ -94,7 +98,7 @@ func (s *shares) describe(m *rest.HeartbeatRequest, o *Options) {
 	room := maxRefusals
 	for _, name := range slices.Sorted(maps.Keys(s.running)) {
 		switch r := s.running[name]; {
-		case r.granted == 0: // in pending, it would count as a second owner
+		case r.granted == 0: // not listed as pending, where it would count as a second owner
 			if r.awaited && !r.stopping {
 				prepared = append(prepared, name)
 			}
@@ -112,7 +116,7 @@ func (s *shares) describe(m *rest.HeartbeatRequest, o *Options) {
 	if unproved != nil {
 		m.Unproved = &unproved
 	}
-	s.outbox.describe(m, s)
+	s.outbox.addToHeartbeat(m, s)
 	if o.Staged {
 		m.Prepared = &prepared
 	}
@@ -128,11 +132,11 @@ func (s *shares) describe(m *rest.HeartbeatRequest, o *Options) {
 	m.Pending = &pending
 	m.Work = &work
 	m.Cannot = &cannot
-	m.CrashCause = unlessZero(clipReason(o.CrashCause))
+	m.CrashCause = nilIfZero(clipReason(o.CrashCause))
 }
 
 // hasNoPlaceFor is true for a lost name. Beside a full list, version c0572bf would refuse the heartbeat.
-func (s *shares) hasNoPlaceFor(name string) bool {
+func (s *shareSet) mustOmit(name string) bool {
 	return !s.outbox.takesResults && len(s.listed) > 0 && s.listed[name] == 0 && s.stops[name].FencingToken == 0
 }
 
@@ -152,12 +156,12 @@ func (w *Worker) applyList(reply *rest.HeartbeatReply) {
 			s.stops[order.Subscription] = order
 		}
 		s.keepConfigs(*reply.Serve)
-		s.outbox.followLeader(w, *cmp.Or(reply.TakesResults, new(false)))
-		s.outbox.noteLosses(s)
+		s.outbox.updateServiceSupport(w, *cmp.Or(reply.TakesResults, new(false)))
+		s.outbox.recordLostGrants(s)
 		s.outbox.adopt(*reply.Serve)
 		s.outbox.forget(s)
 		s.prepare = configsOf(reply.Prepare)
-		maps.DeleteFunc(s.failed, func(name string, f failure) bool { return !s.wants(name, f.token) })
+		maps.DeleteFunc(s.failed, func(name string, f failure) bool { return !s.isListed(name, f.token) })
 	} else if reply.Revision != nil { // the list is unchanged
 		s.follows = max(s.follows, *reply.Revision)
 	}
@@ -173,7 +177,7 @@ func configsOf(list *[]rest.Member) map[string]string {
 }
 
 // wants reports whether the list has a subscription under a token.
-func (s *shares) wants(name string, token int64) bool {
+func (s *shareSet) isListed(name string, token int64) bool {
 	if token != 0 {
 		return s.listed[name] == token
 	}
@@ -181,7 +185,7 @@ func (s *shares) wants(name string, token int64) bool {
 	return listed
 }
 
-func (s *shares) configOf(name string) string {
+func (s *shareSet) configOf(name string) string {
 	if config, preparing := s.prepare[name]; preparing {
 		return config
 	}
@@ -189,7 +193,7 @@ func (s *shares) configOf(name string) string {
 }
 
 // follow gives a preparing handler its token, or returns false if the handler must stop.
-func (s *shares) follow(r *running) (goesOn bool) {
+func (s *shareSet) applyListTo(r *runningHandler) (goesOn bool) {
 	name := r.Subscription
 	if r.granted == 0 && r.Config != s.configOf(name) {
 		return false
@@ -197,12 +201,12 @@ func (s *shares) follow(r *running) (goesOn bool) {
 	if r.granted == 0 && s.listed[name] != 0 {
 		r.granted = s.listed[name]
 		close(r.ownable)
-		r.w.hurry()
+		r.w.requestHeartbeat()
 	}
 	if r.checkpoint == nil {
-		r.checkpoint = s.outbox.of(name, r.granted)
+		r.checkpoint = s.outbox.lookup(name, r.granted)
 	}
-	return s.wants(name, r.granted)
+	return s.isListed(name, r.granted)
 }
 
 // checkCutOff drops the list if the worker must stop by itself, and then follows the list. The lock is held.
@@ -215,7 +219,7 @@ func (w *Worker) checkCutOff() {
 	switch {
 	case !s.stopWhenCutOff:
 	case left > 0:
-		s.cutOff = time.AfterFunc(left, func() { w.edit(func(*state) { w.checkCutOff() }) })
+		s.cutOff = time.AfterFunc(left, func() { w.withLock(func(*state) { w.checkCutOff() }) })
 	case len(s.listed)+len(s.running) > 0:
 		w.opts.Logger.Warn("no heartbeat was answered for a timeout; stopping all subscriptions")
 		s.listed = nil
@@ -225,23 +229,23 @@ func (w *Worker) checkCutOff() {
 			r.deadline = cmp.Or(r.deadline, time.Now().Add(left+cutOffMargin))
 		}
 	}
-	w.followList()
+	w.reconcileHandlers()
 }
 
 // followList stops and starts handlers. The lock is held.
-func (w *Worker) followList() {
+func (w *Worker) reconcileHandlers() {
 	s := w.shares
 	serves := []string{}
 	loading := 0
 	for _, r := range s.running {
-		if r.stopping || s.closed || !s.follow(r) {
-			w.askToStop(r, s.stopFor(r))
+		if r.stopping || s.closed || !s.applyListTo(r) {
+			w.askToStop(r, s.stopOrderFor(r))
 		} else if r.starting && (r.granted != 0 || !r.awaited) {
 			loading++
 		}
 	}
 	start := func(name string, token int64) {
-		queued := w.limitsLoads() && loading >= w.opts.AtOnce
+		queued := w.limitsConcurrentLoads() && loading >= w.opts.AtOnce
 		if !queued && w.mayStart(name) {
 			w.startHandler(name, token)
 			loading++
@@ -259,21 +263,21 @@ func (w *Worker) followList() {
 	slices.Sort(serves)
 	if !slices.Equal(serves, w.state.subscriptions) {
 		w.state.subscriptions = serves
-		w.hurry()
+		w.requestHeartbeat()
 	}
-	poke(s.changed)
+	trySignal(s.changed)
 }
 
 // followOne is followList after one handler has changed. A thousand may end together, so it reads no other. The lock is
 // held.
-func (w *Worker) followOne(name string) {
-	w.hurry()
-	if w.limitsLoads() { // it may have made room for another
-		w.followList()
+func (w *Worker) reconcileHandler(name string) {
+	w.requestHeartbeat()
+	if w.limitsConcurrentLoads() { // this may have freed a slot for another handler to load
+		w.reconcileHandlers()
 		return
 	}
 	s := w.shares
-	if token := s.listed[name]; s.wants(name, token) && w.mayStart(name) {
+	if token := s.listed[name]; s.isListed(name, token) && w.mayStart(name) {
 		w.startHandler(name, token)
 	}
 	switch at, reported := slices.BinarySearch(w.state.subscriptions, name); {
@@ -282,17 +286,17 @@ func (w *Worker) followOne(name string) {
 	case !reported && s.serves(name):
 		w.state.subscriptions = slices.Insert(w.state.subscriptions, at, name)
 	}
-	poke(s.changed)
+	trySignal(s.changed)
 }
 
-func (w *Worker) limitsLoads() bool { return w.opts.Staged && w.opts.AtOnce > 0 }
+func (w *Worker) limitsConcurrentLoads() bool { return w.opts.Staged && w.opts.AtOnce > 0 }
 
 func (w *Worker) mayStart(name string) bool {
 	_, failed := w.shares.failed[name]
 	return w.shares.running[name] == nil && !failed && w.staying.Err() == nil
 }
 
-func (s *shares) serves(name string) bool {
+func (s *shareSet) serves(name string) bool {
 	r := s.running[name]
 	return s.listed[name] != 0 && r != nil && !r.stopping && !r.starting
 }
@@ -306,10 +310,14 @@ func (w *Worker) startHandler(name string, token int64) {
 	}
 	ctx, cancel := context.WithCancel(w.beating)
 	asked, ask := context.WithCancel(ctx)
-	r := &running{Share: &Share{Subscription: name, Index: index, granted: token, w: w}, ask: ask, cancel: cancel}
+	r := &runningHandler{
+		Share:  &Share{Subscription: name, Index: index, granted: token, w: w},
+		ask:    ask,
+		cancel: cancel,
+	}
 	r.asked = asked.Done()
 	r.cancelled = ctx.Done()
-	r.checkpoint = s.outbox.of(name, token)
+	r.checkpoint = s.outbox.lookup(name, token)
 	r.Config = s.configOf(name)
 	r.ownable = make(chan struct{})
 	if token != 0 {
@@ -320,10 +328,10 @@ func (w *Worker) startHandler(name string, token int64) {
 		r.Token = token
 	}
 	s.running[name] = r
-	w.hurry()
+	w.requestHeartbeat()
 	w.running.Go(func() {
-		err := w.contained(name, func() error { return handler(ctx, r.Share) })
-		w.edit(func(*state) {
+		err := w.callWithRecover(name, func() error { return handler(ctx, r.Share) })
+		w.withLock(func(*state) {
 			delete(s.running, name)
 			r.cancelAt(time.Time{})
 			if !r.stopping && w.staying.Err() == nil {
@@ -333,7 +341,7 @@ func (w *Worker) startHandler(name string, token int64) {
 			} else if err != nil && !errors.Is(err, context.Canceled) {
 				w.opts.Logger.Warn("handler stopped with an error", "subscription", name, "error", err)
 			}
-			w.followOne(name)
+			w.reconcileHandler(name)
 		})
 	})
 }

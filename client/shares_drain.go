@@ -8,7 +8,7 @@ func (w *Worker) stopShares() {
 	defer w.mu.Unlock()
 	if w.shares != nil && !w.shares.closed {
 		w.shares.closed = true
-		w.followList()
+		w.reconcileHandlers()
 	}
 }
 
@@ -35,7 +35,7 @@ func (w *Worker) drainShares(within time.Duration) {
 		select {
 		case <-s.changed:
 		case <-slow.C:
-			if kept > 0 && !w.opts.Staged { // a staged successor is loading
+			if kept > 0 && !w.opts.Staged { // with staged handlers, the wait is normal while a successor loads
 				w.opts.Logger.Warn("no other worker has room; still serving for up to half of the drain timeout",
 					"subscriptions", kept, "at_most", within/2)
 			}
@@ -55,7 +55,7 @@ func (w *Worker) awaitLastCheckpoints(within time.Duration) {
 	atLeast := time.Now().Add(lastSave)
 	for {
 		w.mu.Lock()
-		unsaved := s.outbox.holding(s)
+		unsaved := s.outbox.unsavedStopped(s)
 		leaving := time.Since(w.state.leftAt)
 		silence := min(leaving, time.Since(s.outbox.receiptAt))
 		patience := lastWorkerStop

@@ -26,7 +26,7 @@ type StepOptions struct {
 // the next. A planned stop waits for the running step, so only a crash repeats one. A step that fails is retried here
 // twice. From the third error in a row on, the run fails, and the service starts it again from the last checkpoint.
 func Step[T any](o StepOptions, step func(ctx context.Context, share *Share, last T) (next T, err error)) Handler {
-	slots := newSlots(o.AtOnce)
+	slots := newStepSemaphore(o.AtOnce)
 	once := withResultSaved(step)
 	warning := new(sync.Once)
 	return func(ctx context.Context, share *Share) error {
@@ -44,7 +44,7 @@ func withResultSaved[T any](step func(context.Context, *Share, T) (T, error)) Ha
 		if _, err := share.Checkpoint(&last); err != nil {
 			return err
 		}
-		before, _ := encodeCheckpoint(last) // if that fails, the result is saved in any case
+		before, _ := encodeCheckpoint(last) // if this fails, the result is saved in any case
 		var stored string
 		share.locked(func() { stored = share.checkpoint.value })
 		next, err := step(ctx, share, last)

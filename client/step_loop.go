@@ -12,18 +12,18 @@ import (
 )
 
 // slots limits the steps that run at a time.
-type slots struct {
+type stepSemaphore struct {
 	taken chan struct{}
 	// moves counts the signs of progress of those steps.
 	moves atomic.Int64
 }
 
 // newSlots returns nil for no limit.
-func newSlots(n int) *slots {
+func newStepSemaphore(n int) *stepSemaphore {
 	if n <= 0 {
 		return nil
 	}
-	return &slots{taken: make(chan struct{}, n)}
+	return &stepSemaphore{taken: make(chan struct{}, n)}
 }
 
 // stepLoop runs the steps of one share. The worker's lock guards what changes.
@@ -31,7 +31,7 @@ type stepLoop struct {
 	*Share
 
 	opts   StepOptions
-	slots  *slots
+	slots  *stepSemaphore
 	once   Handler
 	record *stepRecord
 
@@ -61,18 +61,18 @@ func (l *stepLoop) run(ctx context.Context) error {
 	if !l.awaitCheckpoints(ctx) {
 		return nil
 	}
-	l.locked(l.takeOver)
+	l.locked(l.initSchedule)
 	l.Ready()
 	for l.awaitTime(ctx) && l.awaitSlot(ctx) {
-		a, err := l.inSlot(ctx)
+		a, err := l.runStep(ctx)
 		switch {
 		case a == nil:
-		case ctx.Err() != nil: // a step that was cut is no success, and has not used up its period
-			l.locked(l.noteCut)
+		case ctx.Err() != nil: // a cancelled step is not a success, and has not used up its period
+			l.locked(l.recordCancelled)
 			return err
 		case err == nil:
-			l.locked(func() { l.noteSuccess(a) })
-		case !l.retries(ctx, err):
+			l.locked(func() { l.recordSuccess(a) })
+		case !l.shouldRetry(ctx, err):
 			return err
 		}
 	}
@@ -86,7 +86,7 @@ func (l *stepLoop) awaitCheckpoints(ctx context.Context) (goesOn bool) {
 		l.logger().Warn("this version of coordsvc keeps no checkpoints; upgrade the service, and the step starts")
 		l.locked(func() {
 			l.starting = true
-			l.w.followOne(l.Subscription)
+			l.w.reconcileHandler(l.Subscription)
 		})
 	}
 	for missing() {
@@ -105,12 +105,12 @@ func (l *stepLoop) logger() *slog.Logger {
 }
 
 // takeOver stores the time of a first step, so that restarts cannot put it off. It needs the lock.
-func (l *stepLoop) takeOver() {
+func (l *stepLoop) initSchedule() {
 	c := l.checkpoint
 	r := &c.step
 	l.loop = l
 	l.record = r
-	r.takeOver(l.opts, c.steppedAt)
+	r.continueSchedule(l.opts, c.steppedAt)
 	isFirst := r.every > 0 && r.due.IsZero()
 	if isFirst {
 		r.due = time.Now()
@@ -124,20 +124,20 @@ func (l *stepLoop) takeOver() {
 	l.countReport()
 	l.unproved = r.errors > 0 || !r.due.After(time.Now())
 	if isFirst || l.takesResults() {
-		l.tell(gathered)
+		l.queueReport(gathered)
 	}
 }
 
 func (l *stepLoop) takesResults() bool { return l.w != nil && l.w.shares.outbox.takesResults }
 
 // tell schedules the sending of the record. It needs the lock.
-func (l *stepLoop) tell(pace time.Duration) {
-	l.checkpoint.change()
-	l.hurryCheckpoint(l.checkpoint, pace)
+func (l *stepLoop) queueReport(pace time.Duration) {
+	l.checkpoint.markChanged()
+	l.sendCheckpointSoon(l.checkpoint, pace)
 }
 
 // sharedWait ends a long wait at the next tenth of a second. Waking the process costs more than most steps.
-func sharedWait(until time.Time) time.Duration {
+func alignedWait(until time.Time) time.Duration {
 	const long, grid = 5 * time.Second, time.Second / 10
 	wait := time.Until(until)
 	if wait < long {
@@ -148,7 +148,7 @@ func sharedWait(until time.Time) time.Duration {
 
 // awaitTime waits until a step is due, or an operator asks for one.
 func (l *stepLoop) awaitTime(ctx context.Context) (goesOn bool) {
-	timer := time.NewTimer(sharedWait(l.wakeAt))
+	timer := time.NewTimer(alignedWait(l.wakeAt))
 	defer timer.Stop()
 	select {
 	case <-timer.C:
@@ -177,7 +177,7 @@ func (l *stepLoop) awaitSlot(ctx context.Context) (taken bool) {
 
 // waitsInOrder reports whether the step is not due, or stands in a queue that has moved since the last call. A queue
 // excuses one period at most. It needs the lock.
-func (l *stepLoop) waitsInOrder() bool {
+func (l *stepLoop) isWaitingNormally() bool {
 	if !l.queued {
 		return time.Now().Before(l.wakeAt)
 	}
@@ -187,11 +187,11 @@ func (l *stepLoop) waitsInOrder() bool {
 }
 
 // inSlot runs one step, and frees its slot. The attempt is nil if a stop came first.
-func (l *stepLoop) inSlot(ctx context.Context) (a *attempt, err error) {
+func (l *stepLoop) runStep(ctx context.Context) (a *attempt, err error) {
 	if l.slots != nil {
 		defer func() { <-l.slots.taken }()
 	}
-	l.locked(func() { a = l.begin() })
+	l.locked(func() { a = l.beginAttempt() })
 	if a == nil {
 		return nil, nil
 	}
@@ -205,7 +205,7 @@ func (l *stepLoop) inSlot(ctx context.Context) (a *attempt, err error) {
 	if l.w == nil {
 		err = l.once(limited, l.Share)
 	} else {
-		err = l.w.contained(l.Subscription, func() error { return l.once(limited, l.Share) })
+		err = l.w.callWithRecover(l.Subscription, func() error { return l.once(limited, l.Share) })
 	}
 	if limited.Err() != nil && ctx.Err() == nil {
 		err = fmt.Errorf("the step has timed out after %s", l.opts.Timeout)
@@ -214,12 +214,12 @@ func (l *stepLoop) inSlot(ctx context.Context) (a *attempt, err error) {
 }
 
 // begin needs the lock.
-func (l *stepLoop) begin() *attempt {
+func (l *stepLoop) beginAttempt() *attempt {
 	if isClosed(l.asked) {
 		return nil
 	}
 	select {
-	case <-l.record.wake: // this step answers that request
+	case <-l.record.wake: // this step fulfils the request for an extra step
 	default:
 	}
 	l.stepping = true

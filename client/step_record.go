@@ -43,12 +43,12 @@ func inheritStep(granted *rest.GrantedStep) stepRecord {
 func (r *stepRecord) askForExtra(number *int64) {
 	if number != nil && *number > r.extraAsked {
 		r.extraAsked = *number
-		poke(r.wake)
+		trySignal(r.wake)
 	}
 }
 
 // takeOver continues the schedule of earlier owners. It leaves due zero if a periodic step is a first one.
-func (r *stepRecord) takeOver(o StepOptions, steppedAt time.Time) {
+func (r *stepRecord) continueSchedule(o StepOptions, steppedAt time.Time) {
 	known := r.inherited || r.begun
 	samePeriod := (r.every - o.Every).Abs() < time.Millisecond
 	switch {
@@ -63,12 +63,12 @@ func (r *stepRecord) takeOver(o StepOptions, steppedAt time.Time) {
 	r.timeout = o.Timeout
 	r.stopBy = time.Time{}
 	if r.extraAsked > r.extraDone {
-		poke(r.wake)
+		trySignal(r.wake)
 	}
 }
 
 // nextPlace moves a place that a step has used to the one nearest to a period after its start, and returns it.
-func (r *stepRecord) nextPlace(began time.Time) time.Time {
+func (r *stepRecord) advanceSchedule(began time.Time) time.Time {
 	if r.every == 0 {
 		return time.Time{}
 	}
@@ -80,9 +80,9 @@ func (r *stepRecord) nextPlace(began time.Time) time.Time {
 
 func (r *stepRecord) report() *rest.StepReport {
 	m := &rest.StepReport{
-		EverySeconds: unlessZero(r.every.Seconds()), TimeoutSeconds: unlessZero(r.timeout.Seconds()),
-		DueInSeconds: secondsUntil(r.due), Errors: unlessZero(r.errors), ExtraStep: unlessZero(r.extraDone),
-		StopInSeconds: secondsUntil(r.stopBy), CutBy: unlessZero(r.cutBy),
+		EverySeconds: nilIfZero(r.every.Seconds()), TimeoutSeconds: nilIfZero(r.timeout.Seconds()),
+		DueInSeconds: secondsUntil(r.due), Errors: nilIfZero(r.errors), ExtraStep: nilIfZero(r.extraDone),
+		StopInSeconds: secondsUntil(r.stopBy), CutBy: nilIfZero(r.cutBy),
 	}
 	if r.succeeded > 0 {
 		m.Succeeded = new(r.succeeded)
@@ -111,10 +111,10 @@ const (
 )
 
 // firstSteps lets a new subscription start at once, and keeps thousands from doing so.
-type firstSteps struct{ spentUntil time.Time }
+type firstStepLimiter struct{ spentUntil time.Time }
 
 // delay never passes the time that a subscription had before its checkpoint was replaced.
-func (f *firstSteps) delay(every time.Duration, steppedAt time.Time) time.Duration {
+func (f *firstStepLimiter) delay(every time.Duration, steppedAt time.Time) time.Duration {
 	if !steppedAt.IsZero() {
 		every = max(time.Until(steppedAt.Add(every)), 1)
 	}

@@ -19,7 +19,7 @@ const (
 )
 
 // noteSuccess needs the lock.
-func (l *stepLoop) noteSuccess(a *attempt) {
+func (l *stepLoop) recordSuccess(a *attempt) {
 	r := l.record
 	awaited := r.succeeded == 0 || r.errors > 0 || a.extra > r.extraDone || l.nextIn != nil
 	pace := routine
@@ -31,26 +31,26 @@ func (l *stepLoop) noteSuccess(a *attempt) {
 	r.took = time.Since(a.began)
 	r.errors = 0
 	r.extraDone = a.extra
-	if !a.began.Before(r.due) { // an operator's extra step leaves the schedule alone
-		r.due = r.nextPlace(a.began)
+	if !a.began.Before(r.due) { // an operator's extra step does not change the schedule
+		r.due = r.advanceSchedule(a.began)
 		if r.every > 0 {
 			l.checkpoint.beginPeriod(a.began)
 		}
 	}
 	if l.nextIn != nil {
-		l.chooseDue()
+		l.applyNextIn()
 	}
 	l.wakeAt = r.due
 	l.unproved = false
 	if r.every > 0 || l.takesResults() && (awaited || time.Since(l.toldAt) >= quietSuccesses) {
 		l.toldAt = time.Now()
-		l.tell(pace)
+		l.queueReport(pace)
 	}
 	l.warnOfSpinning(a)
 }
 
 // chooseDue applies Share.NextIn.
-func (l *stepLoop) chooseDue() {
+func (l *stepLoop) applyNextIn() {
 	l.record.due = time.Now().Add(*l.nextIn)
 	const year = 366 * 24 * time.Hour
 	if *l.nextIn > year {
@@ -72,32 +72,32 @@ func (l *stepLoop) warnOfSpinning(a *attempt) {
 }
 
 // noteCut needs the lock.
-func (l *stepLoop) noteCut() {
+func (l *stepLoop) recordCancelled() {
 	if l.limitedBy == "" {
 		return
 	}
 	l.logger().Warn("step was cut, and will be repeated", "by", l.limitedBy)
 	if l.takesResults() {
 		l.record.cutBy = l.limitedBy
-		l.tell(atOnce)
+		l.queueReport(atOnce)
 	}
 }
 
 // retries reports whether a failed step is tried again in place. Only the service can start another run, so a run fails
 // only once the service has confirmed the count.
-func (l *stepLoop) retries(ctx context.Context, failure error) bool {
-	l.locked(func() { l.noteError(failure) })
+func (l *stepLoop) shouldRetry(ctx context.Context, failure error) bool {
+	l.locked(func() { l.recordError(failure) })
 	if l.w == nil || isClosed(l.asked) {
 		return false
 	}
-	if l.record.errors > retriesInPlace && l.isConfirmedBy(ctx, l.wakeAt) {
+	if l.record.errors > retriesInPlace && l.awaitConfirmation(ctx, l.wakeAt) {
 		return false
 	}
 	l.logger().Warn("step failed; retrying", "errors", l.record.errors, "error", failure)
 	return true
 }
 
-func (l *stepLoop) noteError(failure error) {
+func (l *stepLoop) recordError(failure error) {
 	r := l.record
 	r.failed++
 	r.errors++
@@ -107,14 +107,14 @@ func (l *stepLoop) noteError(failure error) {
 	wait -= rand.N(wait / 4) //nolint:gosec // no secret
 	l.wakeAt = time.Now().Add(wait)
 	if l.nextIn != nil && *l.nextIn > wait {
-		l.chooseDue()
+		l.applyNextIn()
 		l.wakeAt = r.due
 	}
-	l.tell(gathered)
+	l.queueReport(gathered)
 }
 
 // isConfirmedBy waits for the service's response to the newest save, until a deadline or a stop.
-func (l *stepLoop) isConfirmedBy(ctx context.Context, deadline time.Time) bool {
+func (l *stepLoop) awaitConfirmation(ctx context.Context, deadline time.Time) bool {
 	ctx, cancel := context.WithDeadline(ctx, deadline)
 	defer cancel()
 	for {

@@ -73,7 +73,7 @@ func isClosed(c <-chan struct{}) bool {
 }
 
 // stopFor returns the order for a handler that must not go on. The lock is held.
-func (s *shares) stopFor(r *running) rest.Stop {
+func (s *shareSet) stopOrderFor(r *runningHandler) rest.Stop {
 	order, asked := s.stops[r.Subscription]
 	switch {
 	case r.granted == 0:
@@ -91,7 +91,7 @@ func (w *Worker) hasLongDrain() bool {
 }
 
 // graceOf returns how long a handler may go on from now, and which setting says so. The lock is held.
-func (w *Worker) graceOf(r *running, order rest.Stop, now time.Time) (grace time.Duration, setting string) {
+func (w *Worker) graceOf(r *runningHandler, order rest.Stop, now time.Time) (grace time.Duration, setting string) {
 	if w.opts.Grace > 0 || r.loop == nil {
 		return w.opts.Grace, "its grace of " + w.opts.Grace.String()
 	}
@@ -110,7 +110,7 @@ func (w *Worker) graceOf(r *running, order rest.Stop, now time.Time) (grace time
 }
 
 // deadlineOf limits that grace by the drain.
-func (w *Worker) deadlineOf(r *running, order rest.Stop) (deadline time.Time, setting string) {
+func (w *Worker) deadlineOf(r *runningHandler, order rest.Stop) (deadline time.Time, setting string) {
 	now := time.Now()
 	if order.Reason == StopLost || r.Token == 0 {
 		return now, ""
@@ -132,7 +132,7 @@ func (w *Worker) deadlineOf(r *running, order rest.Stop) (deadline time.Time, se
 }
 
 // askToStop tells a handler to stop, or brings its deadline forward. The lock is held.
-func (w *Worker) askToStop(r *running, order rest.Stop) {
+func (w *Worker) askToStop(r *runningHandler, order rest.Stop) {
 	deadline, setting := w.deadlineOf(r, order)
 	if r.stopping && !deadline.Before(r.why.Deadline) {
 		return
@@ -148,14 +148,14 @@ func (w *Worker) askToStop(r *running, order rest.Stop) {
 	r.stopping = true
 	if l := r.loop; l != nil && l.stepping && setting != "" && l.takesResults() {
 		l.record.stopBy = deadline
-		l.tell(atOnce)
+		l.queueReport(atOnce)
 	}
 	r.cancelAt(deadline)
 	r.ask()
-	w.hurry()
+	w.requestHeartbeat()
 }
 
-func (r *running) cancelAt(deadline time.Time) {
+func (r *runningHandler) cancelAt(deadline time.Time) {
 	if r.graceTimer != nil {
 		r.graceTimer.Stop()
 	}

@@ -16,7 +16,7 @@ type Worker struct {
 	opts     Options
 	replicas *replicas
 	signals
-	spans
+	lifetimes
 	// farewellBy is set when ended is closed.
 	farewellBy time.Time
 	running    sync.WaitGroup
@@ -25,7 +25,7 @@ type Worker struct {
 	mu    sync.Mutex
 	state state
 	// shares is nil without Options.Handlers.
-	shares *shares
+	shares *shareSet
 }
 
 // signals are what a worker's goroutines wait for.
@@ -42,7 +42,7 @@ type signals struct {
 
 // spans are the lifetimes of a worker's goroutines. abandon ends life, and so everything. beating ends with the work,
 // and with it every request but the last. staying ends when the drain begins.
-type spans struct {
+type lifetimes struct {
 	abandon, stopBeating, leave context.CancelFunc
 	life, beating, staying      context.Context //nolint:containedctx // of goroutines, not of a call
 }
@@ -59,7 +59,7 @@ type state struct {
 	starting []string
 	// changed is closed and replaced when the number in flight changes.
 	changed chan struct{}
-	leaving
+	shutdownState
 
 	newest  *rest.HeartbeatReply
 	seen    Snapshot
@@ -69,7 +69,7 @@ type state struct {
 }
 
 // leaving is how a worker leaves.
-type leaving struct {
+type shutdownState struct {
 	// departure is set once it does, workEnded once OnDrain has returned, with its error. acknowledged is what the
 	// service acknowledged of it.
 	departure    *Departure
@@ -110,10 +110,10 @@ func Start(ctx context.Context, o Options) (*Worker, error) {
 	if err != nil {
 		return nil, err
 	}
-	o.Incarnation = orElse(o.Incarnation, nextIncarnation(o.Group))
+	o.Incarnation = orDefault(o.Incarnation, nextIncarnation(o.Group))
 	life, abandon := context.WithCancel(context.WithoutCancel(ctx))
 	w := &Worker{
-		opts: o, replicas: at, spans: spans{abandon: abandon, life: life},
+		opts: o, replicas: at, lifetimes: lifetimes{abandon: abandon, life: life},
 		signals: signals{
 			wake: make(chan struct{}, 1), answered: make(chan struct{}, 1), claimed: make(chan struct{}, 1),
 			ended: make(chan struct{}), announced: make(chan struct{}), done: make(chan struct{}),
@@ -127,14 +127,14 @@ func Start(ctx context.Context, o Options) (*Worker, error) {
 	w.beating, w.stopBeating = context.WithCancel(life)
 	w.staying, w.leave = context.WithCancel(w.beating)
 	if o.Handlers != nil {
-		w.shares, _ = newShares(&o) // withDefaults has checked them
+		w.shares, _ = newShareSet(&o) // withDefaults has validated the handlers
 	}
 	w.id.Store(&o.InstanceID)
 	if !o.JoinLater {
 		close(w.joined)
 	}
-	w.running.Go(func() { w.beat(life) })
-	w.running.Go(func() { w.handle(life) })
+	w.running.Go(func() { w.sendHeartbeats(life) })
+	w.running.Go(func() { w.runCallbacks(life) })
 	w.running.Go(func() { w.drain(life, ctx.Done()) })
 	if o.OnClaim != nil {
 		w.running.Go(func() { w.awaitClaims(w.staying) })
@@ -175,7 +175,7 @@ func (w *Worker) Announced() <-chan struct{} { return w.announced }
 // Abandon ends the worker at once, without a notification, as a crash would. Done is closed soon after.
 func (w *Worker) Abandon() {
 	w.mu.Lock()
-	defer w.mu.Unlock() // Campaign looks and begins under it
+	defer w.mu.Unlock() // Campaign checks and starts under the same lock
 	w.abandon()
 }
 
@@ -186,7 +186,7 @@ func (w *Worker) Drain(d Departure) {
 	if w.state.departure != nil {
 		return
 	}
-	d.Intent = orElse(d.Intent, Graceful)
+	d.Intent = orDefault(d.Intent, Graceful)
 	w.state.departure = &d
 	w.state.leftAt = time.Now()
 	w.state.leftWith = unique(slices.Concat(w.state.subscriptions, w.state.starting))
@@ -213,33 +213,33 @@ func (w *Worker) Subscriptions() []string {
 
 // SetSubscriptions replaces the subscriptions that the worker reports.
 func (w *Worker) SetSubscriptions(names []string) {
-	w.edit(func(s *state) { s.subscriptions = unique(names) })
-	w.hurry()
+	w.withLock(func(s *state) { s.subscriptions = unique(names) })
+	w.requestHeartbeat()
 }
 
 // Serve adds to what the worker serves.
 func (w *Worker) Serve(names ...string) {
-	w.edit(func(s *state) { s.subscriptions = unique(append(s.subscriptions, names...)) })
-	w.hurry()
+	w.withLock(func(s *state) { s.subscriptions = unique(append(s.subscriptions, names...)) })
+	w.requestHeartbeat()
 }
 
 // Cease removes subscriptions from the worker's heartbeats. Unless another worker reports one within the heartbeat
 // timeout, it becomes an orphan.
 func (w *Worker) Cease(names ...string) {
-	w.edit(func(s *state) {
+	w.withLock(func(s *state) {
 		s.subscriptions = slices.DeleteFunc(s.subscriptions, func(n string) bool { return slices.Contains(names, n) })
 	})
-	w.hurry()
+	w.requestHeartbeat()
 }
 
 // HandOver is Cease for subscriptions whose work has stopped completely. Call it from OnDrain: their next owner then
 // begins without waiting for the rest of the drain.
 func (w *Worker) HandOver(names ...string) {
 	w.Cease(names...)
-	w.edit(func(s *state) {
+	w.withLock(func(s *state) {
 		s.stopping = slices.DeleteFunc(s.stopping, func(n string) bool { return slices.Contains(names, n) })
 	})
-	w.hurry()
+	w.requestHeartbeat()
 }
 
 // Lost returns what the newest answered heartbeat reported although another process has taken it over.
@@ -253,11 +253,11 @@ func (w *Worker) Lost() []Loss {
 }
 
 // SetInFlight sets how many units of work the worker is busy with. The next heartbeat reports it.
-func (w *Worker) SetInFlight(n int64) { w.edit(func(s *state) { s.setInFlight(n) }) }
+func (w *Worker) SetInFlight(n int64) { w.withLock(func(s *state) { s.setInFlight(n) }) }
 
 // AddInFlight changes that number by n.
 func (w *Worker) AddInFlight(n int64) {
-	w.edit(func(s *state) {
+	w.withLock(func(s *state) {
 		if s.inFlight != nil {
 			s.setInFlight(*s.inFlight + n)
 			return
@@ -268,35 +268,38 @@ func (w *Worker) AddInFlight(n int64) {
 
 // setInFlight needs the lock.
 func (s *state) setInFlight(n int64) {
-	s.inFlight = count(n)
+	s.inFlight = clampCount(n)
 	close(s.changed)
 	s.changed = make(chan struct{})
 }
 
 // SetProgress sets a count of finished work. The service uses it to detect a stuck worker.
-func (w *Worker) SetProgress(n int64) { w.edit(func(s *state) { s.progress = count(n) }) }
+func (w *Worker) SetProgress(n int64) { w.withLock(func(s *state) { s.progress = clampCount(n) }) }
 
-// SetLoadFactor sets the worker's load; 1 is full. After a value that is negative or not finite, none is reported.
-func (w *Worker) SetLoadFactor(f float64) { w.edit(func(s *state) { s.loadFactor = loadFactor(f) }) }
+// SetLoadFactor sets the worker's load, where 1 means fully loaded. A negative or non-finite value stops the load from
+// being reported.
+func (w *Worker) SetLoadFactor(f float64) {
+	w.withLock(func(s *state) { s.loadFactor = loadFactor(f) })
+}
 
 // SetIsLeader sets whether the worker leads its own group. The service only shows it.
-func (w *Worker) SetIsLeader(leads bool) { w.edit(func(s *state) { s.isLeader = new(leads) }) }
+func (w *Worker) SetIsLeader(leads bool) { w.withLock(func(s *state) { s.isLeader = new(leads) }) }
 
 // SetLabels replaces the labels.
 func (w *Worker) SetLabels(labels map[string]string) {
-	w.edit(func(s *state) { s.labels = maps.Clone(labels) })
+	w.withLock(func(s *state) { s.labels = maps.Clone(labels) })
 }
 
-func (w *Worker) edit(change func(*state)) {
+func (w *Worker) withLock(change func(*state)) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	change(&w.state)
 }
 
 // hurry asks for a heartbeat before the next one is due.
-func (w *Worker) hurry() { poke(w.wake) }
+func (w *Worker) requestHeartbeat() { trySignal(w.wake) }
 
-func poke(c chan struct{}) {
+func trySignal(c chan struct{}) {
 	select {
 	case c <- struct{}{}:
 	default:

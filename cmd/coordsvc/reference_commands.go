@@ -41,10 +41,10 @@ func commandsPage(root *cobra.Command) (any, error) {
 		}
 		s.Flags, s.HasSettings = without(s.Flags, settings)
 		if s.HasSettings {
-			s.Text, _, _ = strings.Cut(s.Text, "\n\n") // the page of settings has the rest
+			s.Text, _, _ = strings.Cut(s.Text, "\n\n") // the settings page has the rest
 		}
 		s.Flags, _ = without(s.Flags, calling)
-		s.Flags = slices.DeleteFunc(s.Flags, func(f flagRow) bool { // the page explains it once
+		s.Flags = slices.DeleteFunc(s.Flags, func(f flagRow) bool { // the page explains --output once
 			return strings.Contains(f.Name, "--group") && strings.HasSuffix(f.Usage, "argument")
 		})
 		if others := slices.DeleteFunc(slices.Clone(s.Flags), isOutput); len(others) < len(s.Flags) {

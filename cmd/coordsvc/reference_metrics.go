@@ -60,7 +60,7 @@ func scrape() (*httptest.ResponseRecorder, error) {
 	m.Refusals.Inc(some)
 	m.Dropped(some, 1)
 	m.Attempt(some, 0)
-	m.RequestTook(some, http.MethodGet, http.StatusOK, 0)
+	m.ObserveRequest(some, http.MethodGet, http.StatusOK, 0)
 	s := telemetry.State{
 		BusMessages: map[string]uint64{some: 1}, Elections: map[model.ElectionState]int{some: 1},
 		Lags: make([]query.Lag, 1), Usages: make([]query.Usage, 1), Limited: query.LimitCounts{{}: {}},

@@ -148,7 +148,7 @@ func TestOpenEndpoint_TheEndpointIsForTheChildAndNobodyElse(t *testing.T) {
 		assert.Equal(t, http.StatusUnprocessableEntity, status, path)
 		assert.NotEmpty(t, text)
 	}
-	status, _ = ask(t, http.MethodPost, url+"/subscriptions", strings.Repeat("x", maxBody+1))
+	status, _ = ask(t, http.MethodPost, url+"/subscriptions", strings.Repeat("x", maxBodyBytes+1))
 	assert.Equal(t, http.StatusRequestEntityTooLarge, status)
 	for path, body := range map[string]string{
 		"/in-flight": "3\n", "/progress": "4", "/state": `{"subscriptions": ["z"]}`,

@@ -15,7 +15,7 @@ var ErrUnanswered = errors.New("no server answered")
 
 // term is the outcome of one run of the command.
 type term struct {
-	end exit
+	end exitStatus
 	// notStarted and failure are nil if the command started, and ended in order.
 	notStarted, failure error
 	// interrupted is true if the agent stopped the command.
@@ -24,7 +24,7 @@ type term struct {
 
 // campaign runs the command in each term, until it ends by itself or the agent leaves. The client renews the lease
 // while the child stops, so it has the whole drain timeout.
-func (m *managed) campaign(ctx context.Context) (code int, err error) {
+func (m *managedAgent) campaign(ctx context.Context) (code int, err error) {
 	defer close(m.campaigned)
 	var e *client.Election
 	var last term
@@ -35,7 +35,7 @@ func (m *managed) campaign(ctx context.Context) (code int, err error) {
 		switch {
 		case !last.interrupted:
 			e.Resign()
-		case !m.opts.Once && !m.worker.Snapshot().Draining: // it has lost the lease, and stands again
+		case !m.opts.Once && !m.worker.Snapshot().Draining: // it has lost the lease, and campaigns again
 			last = term{}
 		}
 	}
@@ -55,29 +55,29 @@ func (m *managed) campaign(ctx context.Context) (code int, err error) {
 	case last.interrupted && !m.opts.Once && !m.signalled.Load() && ctx.Err() == nil:
 		return 0, nil // it was asked to drain, which is no failure of the program
 	}
-	return last.end.passed(), last.notStarted
+	return last.end.exitCode(), last.notStarted
 }
 
-func (m *managed) runTerm(leading context.Context, epoch int64, e *client.Election) term {
+func (m *managedAgent) runTerm(leading context.Context, epoch int64, e *client.Election) term {
 	if leading.Err() != nil {
 		return term{interrupted: true}
 	}
 	m.worker.Join() // with Options.Once, only the winner is a peer
 	c, err := m.start(map[string]string{"fencing_token": strconv.FormatInt(epoch, 10)})
 	if err != nil {
-		return term{notStarted: err, failure: failedError{exit{code: keeper.ExitNotStarted}}}
+		return term{notStarted: err, failure: failedError{exitStatus{code: keeper.ExitNotStarted}}}
 	}
 	// The client gives a twentieth of the lease back, and the child is killed within half of that.
 	end := m.await(leading, c, e.Leads, m.opts.Lease/40)
 	t := term{end: end, failure: c.failure(end), interrupted: leading.Err() != nil}
-	if m.opts.Once && t.interrupted && end.passed() != 0 { // the job is not done, and no other agent will run it
+	if m.opts.Once && t.interrupted && end.exitCode() != 0 { // the job is not done, and no other agent will run it
 		t.failure = failedError{end}
 	}
 	return t
 }
 
 // reportEnd makes the worker leave, as failed if the command failed.
-func (m *managed) reportEnd(last term) {
+func (m *managedAgent) reportEnd(last term) {
 	m.failure = last.failure
 	departure := client.Departure{}
 	if failed, is := errors.AsType[failedError](last.failure); is {
@@ -87,7 +87,7 @@ func (m *managed) reportEnd(last term) {
 }
 
 // awaitCampaign is the worker's OnDrain.
-func (m *managed) awaitCampaign(context.Context, client.Departure) error {
+func (m *managedAgent) awaitCampaign(context.Context, client.Departure) error {
 	<-m.campaigned
 	return m.failure
 }

@@ -24,7 +24,7 @@ const (
 )
 
 // step runs the program once. It saves by itself, because the program may also save through the endpoint.
-func (m *managed) step(ctx context.Context, share *client.Share, _ json.RawMessage) (json.RawMessage, error) {
+func (m *managedAgent) step(ctx context.Context, share *client.Share, _ json.RawMessage) (json.RawMessage, error) {
 	dir, err := os.MkdirTemp("", "coordsvc-step-")
 	if err != nil {
 		return nil, fmt.Errorf("--every needs a directory to write to; set TMPDIR: %w", err)
@@ -36,7 +36,7 @@ func (m *managed) step(ctx context.Context, share *client.Share, _ json.RawMessa
 	switch {
 	case err != nil:
 		return nil, err
-	case end.passed() == 0:
+	case end.exitCode() == 0:
 		err = applyFile(share, file, saveText)
 	case ctx.Err() == nil:
 		err = end.asFailure()
@@ -55,7 +55,7 @@ func applyFile(share *client.Share, path string, apply func(*client.Share, []byt
 		return err
 	}
 	defer file.Close() //nolint:errcheck // it was only read
-	text, err := io.ReadAll(io.LimitReader(file, maxBody))
+	text, err := io.ReadAll(io.LimitReader(file, maxBodyBytes))
 	if err != nil || len(trimmed(text)) == 0 {
 		return err
 	}
@@ -101,7 +101,7 @@ func (r *shareRun) save(text []byte) error {
 }
 
 // checkpoint responds with the newest value, or with an empty body.
-func (e *shareEndpoint) checkpoint(w http.ResponseWriter, r *http.Request) {
+func (e *shareEndpoint) getCheckpoint(w http.ResponseWriter, r *http.Request) {
 	run := e.find(w, r)
 	if run == nil {
 		return

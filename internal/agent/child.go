@@ -14,22 +14,22 @@ import (
 )
 
 // exit is how a child ended.
-type exit struct {
+type exitStatus struct {
 	code   int
 	signal syscall.Signal // 0: it ended by itself
 	// words are its last lines of standard error, if Options.ReportStderr is set.
-	words string
+	stderrTail string
 }
 
 // passed returns the agent's exit code for the child's end. For a signal, it follows the shells' convention.
-func (e exit) passed() int {
+func (e exitStatus) exitCode() int {
 	if e.signal != 0 {
 		return 128 + int(e.signal)
 	}
 	return e.code
 }
 
-func (e exit) String() string {
+func (e exitStatus) String() string {
 	if e.signal != 0 {
 		return fmt.Sprintf("ended by signal %d (%s)", int(e.signal), e.signal)
 	}
@@ -37,21 +37,21 @@ func (e exit) String() string {
 }
 
 // asFailure is the error of a program that should have gone on.
-func (e exit) asFailure() error {
-	if e.words != "" {
-		return fmt.Errorf("%s (%s)", e.words, e)
+func (e exitStatus) asFailure() error {
+	if e.stderrTail != "" {
+		return fmt.Errorf("%s (%s)", e.stderrTail, e)
 	}
 	return failedError{e}
 }
 
 // failedError is an end that is not one in order.
-type failedError struct{ exit }
+type failedError struct{ exitStatus }
 
 func (f failedError) Error() string { return "the child: " + f.String() }
 
 // Metadata describes the child's end for the shutdown notification.
-func (e exit) Metadata() map[string]any {
-	m := map[string]any{"exit_code": e.passed()}
+func (e exitStatus) Metadata() map[string]any {
+	m := map[string]any{"exit_code": e.exitCode()}
 	if e.signal != 0 {
 		m["signal"] = e.signal.String()
 	}
@@ -68,11 +68,11 @@ type child struct {
 	// stoppedWith is the signal that asked it to stop, or 0.
 	stoppedWith atomic.Int32
 	// exited receives a value when its last process has ended.
-	exited chan exit
+	exited chan exitStatus
 }
 
 // afterAgent is how long a managed child may outlive a killed agent. Its next owner starts after the lifeline timeout.
-const afterAgent = model.DefaultLifelineTimeout * 3 / 4
+const childGraceAfterAgentDeath = model.DefaultLifelineTimeout * 3 / 4
 
 func startChild(o *Options, environ []string) (*child, error) {
 	path, err := exec.LookPath(o.Command[0])
@@ -80,8 +80,12 @@ func startChild(o *Options, environ []string) (*child, error) {
 		return nil, err
 	}
 	spec := keeper.Spec{
-		Path: path, Args: o.Command, Environ: (&exec.Cmd{Env: environ}).Environ(),
-		StopSignal: cmp.Or(o.StopSignal, syscall.SIGTERM), DrainTimeout: o.Worker.DrainTimeout, AfterAgent: afterAgent,
+		Path:         path,
+		Args:         o.Command,
+		Environ:      (&exec.Cmd{Env: environ}).Environ(),
+		StopSignal:   cmp.Or(o.StopSignal, syscall.SIGTERM),
+		DrainTimeout: o.Worker.DrainTimeout,
+		AfterAgent:   childGraceAfterAgentDeath,
 	}
 	spec.Recycle = o.Recycle && (len(o.Each) == 0 || o.List.Path != "") // see awaitLast
 	spec.MayDetach = o.Once
@@ -94,7 +98,7 @@ func startChild(o *Options, environ []string) (*child, error) {
 			spec.AfterAgent = -1
 		}
 	}
-	c := &child{stopSignal: o.StopSignal, exited: make(chan exit, 1)}
+	c := &child{stopSignal: o.StopSignal, exited: make(chan exitStatus, 1)}
 	streams := keeper.Streams{In: o.Stdin, Out: o.Stdout, Err: o.Stderr}
 	if c.program, err = keeper.Start(spec, streams, o.Logger); err != nil {
 		return nil, err
@@ -103,25 +107,25 @@ func startChild(o *Options, environ []string) (*child, error) {
 	return c, nil
 }
 
-func (c *child) wait(terminate func()) exit {
+func (c *child) wait(terminate func()) exitStatus {
 	end := c.program.Wait(terminate)
 	// systemd and supervisord may signal all processes at once. The agent must see its own signal first, or it would
 	// report a failure.
-	if stops(end.Signal) && c.stoppedWith.Load() == 0 {
+	if isStopSignal(end.Signal) && c.stoppedWith.Load() == 0 {
 		<-time.After(signalLag)
 	}
-	return exit{code: end.Code, signal: end.Signal, words: lastWords(end.Stderr)}
+	return exitStatus{code: end.Code, signal: end.Signal, stderrTail: lastLines(end.Stderr)}
 }
 
 // stops reports whether a signal to the agent asks it to leave.
-func stops(s os.Signal) bool { return s == syscall.SIGTERM || s == syscall.SIGINT }
+func isStopSignal(s os.Signal) bool { return s == syscall.SIGTERM || s == syscall.SIGINT }
 
 // signal sends SIGKILL, and the signals that ask for a stop, to the whole child. Other signals reach only its process
 // group.
 func (c *child) signal(s os.Signal) {
 	number, _ := s.(syscall.Signal)
 	switch {
-	case stops(s):
+	case isStopSignal(s):
 		number = cmp.Or(c.stopSignal, number)
 		c.stoppedWith.CompareAndSwap(0, int32(number))
 		c.program.Stop(number)
@@ -133,9 +137,9 @@ func (c *child) signal(s os.Signal) {
 }
 
 // failure returns nil if the child exited with 0, or because of the signal that asked it to stop.
-func (c *child) failure(end exit) error {
-	asked := exit{signal: syscall.Signal(c.stoppedWith.Load())}
-	if end.passed() == 0 || end.passed() == asked.passed() { // a JVM or a shell exits with 143 after SIGTERM
+func (c *child) failure(end exitStatus) error {
+	asked := exitStatus{signal: syscall.Signal(c.stoppedWith.Load())}
+	if end.exitCode() == 0 || end.exitCode() == asked.exitCode() { // a JVM or a shell exits with 143 after SIGTERM
 		return nil
 	}
 	return failedError{end}

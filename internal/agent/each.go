@@ -10,7 +10,7 @@ import (
 )
 
 // handler returns the handler of every subscription.
-func (m *managed) handler() client.Handler {
+func (m *managedAgent) handler() client.Handler {
 	switch {
 	case m.list != nil:
 		return m.list.serve
@@ -21,26 +21,26 @@ func (m *managed) handler() client.Handler {
 }
 
 // serve runs the program until its subscription must stop.
-func (m *managed) serve(ctx context.Context, share *client.Share) error {
+func (m *managedAgent) serve(ctx context.Context, share *client.Share) error {
 	end, err := m.runFor(ctx, share)
-	if err != nil || isAsked(share) {
+	if err != nil || isStopRequested(share) {
 		return err
 	}
 	return end.asFailure()
 }
 
-func isAsked(share *client.Share) bool {
+func isStopRequested(share *client.Share) bool {
 	_, asked := share.Stop()
 	return asked
 }
 
 // runFor runs the program for one subscription, until it exits or ctx has ended it.
-func (m *managed) runFor(ctx context.Context, share *client.Share, environ ...string) (exit, error) {
+func (m *managedAgent) runFor(ctx context.Context, share *client.Share, environ ...string) (exitStatus, error) {
 	values := map[string]string{"subscription": share.Subscription, "index": share.Index, "fencing_token": ""}
 	if !m.opts.Prepare {
 		token, err := share.Own(ctx)
 		if err != nil {
-			return exit{}, err
+			return exitStatus{}, err
 		}
 		values["fencing_token"] = strconv.FormatInt(token, 10)
 	}
@@ -55,7 +55,7 @@ func (m *managed) runFor(ctx context.Context, share *client.Share, environ ...st
 	start := func() (*child, error) { return m.start(values, append(r.checkpointVariable(), environ...)...) }
 	c, err := start()
 	if err != nil {
-		return exit{}, err
+		return exitStatus{}, err
 	}
 	if m.opts.ReadyAfter > 0 {
 		defer time.AfterFunc(m.opts.ReadyAfter, share.Ready).Stop()
@@ -65,9 +65,9 @@ func (m *managed) runFor(ctx context.Context, share *client.Share, environ ...st
 }
 
 // awaitLast recycles the program. Its keeper cannot do that, because each start needs the newest checkpoint.
-func (m *managed) awaitLast(
+func (m *managedAgent) awaitLast(
 	ctx context.Context, share *client.Share, c *child, start func() (*child, error),
-) (end exit, err error) {
+) (end exitStatus, err error) {
 	const every = 100 * time.Millisecond
 	mayRun := func() bool {
 		deadline, cutOff := share.Deadline()
@@ -76,7 +76,7 @@ func (m *managed) awaitLast(
 	for ; err == nil; c, err = start() {
 		pause, cancel := context.WithTimeout(ctx, keeper.RecycleEvery)
 		end = m.await(ctx, c, mayRun, every)
-		again := m.opts.Recycle && end.passed() == 0
+		again := m.opts.Recycle && end.exitCode() == 0
 		if again {
 			<-pause.Done()
 		}

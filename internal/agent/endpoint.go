@@ -15,7 +15,7 @@ import (
 )
 
 // maxBody is large enough for all the subscriptions that the service accepts.
-const maxBody = 256 << 10
+const maxBodyBytes = 256 << 10
 
 // endpoint is the local HTTP server to which the child reports its state.
 type endpoint struct {
@@ -37,7 +37,7 @@ func openEndpoint(ctx context.Context, address string) (*endpoint, error) {
 	mux.HandleFunc("POST /in-flight", e.count((*client.Worker).SetInFlight))
 	mux.HandleFunc("POST /progress", e.count((*client.Worker).SetProgress))
 	mux.HandleFunc("POST /state", e.state)
-	mux.HandleFunc("GET /status", e.status)
+	mux.HandleFunc("GET /status", e.getStatus)
 	return e, nil
 }
 
@@ -46,8 +46,11 @@ func listen(ctx context.Context, address string, routes http.Handler) (*endpoint
 	if err != nil {
 		return nil, fmt.Errorf("--endpoint: %w", err)
 	}
-	// A page in a browser on this machine is not the child.
-	return &endpoint{listener: listener, server: newServer(local(http.NewCrossOriginProtection().Handler(routes)))}, nil
+	// Reject cross-origin requests, so that a web page in a local browser cannot pose as the child.
+	return &endpoint{
+		listener: listener,
+		server:   newServer(requireLocalHost(http.NewCrossOriginProtection().Handler(routes))),
+	}, nil
 }
 
 func newServer(handler http.Handler) *http.Server {
@@ -64,7 +67,7 @@ func (e *endpoint) serve() { _ = e.server.Serve(e.listener) } // ends with close
 func (e *endpoint) close() { _ = e.server.Close() }
 
 // local refuses requests for another host name. A web page could point its own name at this address.
-func local(next http.Handler) http.Handler {
+func requireLocalHost(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		host, _, err := net.SplitHostPort(r.Host)
 		if err != nil {
@@ -80,7 +83,7 @@ func local(next http.Handler) http.Handler {
 
 func (e *endpoint) names(set func(*client.Worker, []string)) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
-		text, ok := body(w, r)
+		text, ok := readBody(w, r)
 		if !ok {
 			return
 		}
@@ -96,7 +99,7 @@ func (e *endpoint) names(set func(*client.Worker, []string)) http.HandlerFunc {
 
 func (e *endpoint) count(set func(*client.Worker, int64)) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
-		text, ok := body(w, r)
+		text, ok := readBody(w, r)
 		if !ok {
 			return
 		}
@@ -111,7 +114,7 @@ func (e *endpoint) count(set func(*client.Worker, int64)) http.HandlerFunc {
 }
 
 func (e *endpoint) state(w http.ResponseWriter, r *http.Request) {
-	text, ok := body(w, r)
+	text, ok := readBody(w, r)
 	if !ok {
 		return
 	}
@@ -125,7 +128,7 @@ func (e *endpoint) state(w http.ResponseWriter, r *http.Request) {
 }
 
 // status is how the service sees the child.
-func (e *endpoint) status(w http.ResponseWriter, _ *http.Request) {
+func (e *endpoint) getStatus(w http.ResponseWriter, _ *http.Request) {
 	s := e.worker.Snapshot()
 	response := map[string]any{
 		"status": s.Status, "server": s.Server, "answered_at": s.AnsweredAt.UTC(), "isolated": s.Isolated,
@@ -139,10 +142,10 @@ func (e *endpoint) status(w http.ResponseWriter, _ *http.Request) {
 	_ = json.NewEncoder(w).Encode(response) // a child that went away does not read it
 }
 
-func body(w http.ResponseWriter, r *http.Request) ([]byte, bool) {
-	text, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxBody))
+func readBody(w http.ResponseWriter, r *http.Request) ([]byte, bool) {
+	text, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxBodyBytes))
 	if err != nil {
-		http.Error(w, fmt.Sprintf("the body could not be read, or has more than %d bytes", maxBody),
+		http.Error(w, fmt.Sprintf("the body could not be read, or has more than %d bytes", maxBodyBytes),
 			http.StatusRequestEntityTooLarge)
 		return nil, false
 	}

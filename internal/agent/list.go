@@ -18,7 +18,7 @@ const (
 	// DefaultReload is how long a program of Options.List gets to follow a change, unless ReadyAfter is set.
 	DefaultReload = time.Second
 	// gatherChanges is a short delay, so that all changes of one response cause a single reload.
-	gatherChanges = 50 * time.Millisecond
+	reloadDebounce = 50 * time.Millisecond
 )
 
 // list runs one program for all of the agent's subscriptions. It cannot see what that program does with the file. So a
@@ -26,33 +26,33 @@ const (
 //
 // If the program ends within ReadyAfter of its start, all names fail. If it ends later, one of them may have killed it.
 // That counts as a crash of the worker, so that the service singles that name out.
-type list struct {
-	m       *managed
+type listRunner struct {
+	m       *managedAgent
 	changed chan struct{}
 
 	mu      sync.Mutex
 	entries map[string]entry
 	// followed is closed when the program has had its time for the changes that are not written yet.
-	followed chan struct{}
+	reloaded chan struct{}
 	// life is that of the running program, or of the next one.
-	life *programLife
+	current *programRun
 }
 
 // programLife ends with one start of the program. err is set before ended is closed.
-type programLife struct {
+type programRun struct {
 	ended chan struct{}
 	err   error
 }
 
-func newList(m *managed) *list {
-	return &list{
-		m: m, changed: make(chan struct{}, 1), entries: map[string]entry{}, followed: make(chan struct{}),
-		life: &programLife{ended: make(chan struct{})},
+func newList(m *managedAgent) *listRunner {
+	return &listRunner{
+		m: m, changed: make(chan struct{}, 1), entries: map[string]entry{}, reloaded: make(chan struct{}),
+		current: &programRun{ended: make(chan struct{})},
 	}
 }
 
 // serve is the handler of each name.
-func (l *list) serve(ctx context.Context, share *client.Share) error {
+func (l *listRunner) serve(ctx context.Context, share *client.Share) error {
 	token, err := share.Own(ctx)
 	if err != nil {
 		return err
@@ -81,45 +81,45 @@ func (l *list) serve(ctx context.Context, share *client.Share) error {
 }
 
 // edit changes the entries, unless they are those of a life that has ended.
-func (l *list) edit(of *programLife, change func()) (_ *programLife, followed <-chan struct{}) {
+func (l *listRunner) edit(of *programRun, change func()) (_ *programRun, followed <-chan struct{}) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if of == nil || of == l.life {
+	if of == nil || of == l.current {
 		change()
 		select {
 		case l.changed <- struct{}{}:
 		default:
 		}
 	}
-	return l.life, l.followed
+	return l.current, l.reloaded
 }
 
 // write returns the channel to close when the program has followed.
-func (l *list) write() (followed chan struct{}, _ error) {
+func (l *listRunner) write() (followed chan struct{}, _ error) {
 	l.mu.Lock()
 	entries := slices.SortedFunc(maps.Values(l.entries), func(a, b entry) int {
 		return cmp.Compare(a.Subscription, b.Subscription)
 	})
 	l.forgetChanges()
-	followed = l.followed
-	l.followed = make(chan struct{})
+	followed = l.reloaded
+	l.reloaded = make(chan struct{})
 	l.mu.Unlock()
 	return followed, l.m.opts.List.write(entries)
 }
 
 // forgetChanges needs the lock, so that it drops no later change.
-func (l *list) forgetChanges() {
+func (l *listRunner) forgetChanges() {
 	select {
 	case <-l.changed:
 	default:
 	}
 }
 
-func (l *list) closeLater(followed chan struct{}) {
+func (l *listRunner) closeLater(followed chan struct{}) {
 	time.AfterFunc(l.m.opts.ReadyAfter, func() { close(followed) })
 }
 
-func (l *list) start() (*child, error) {
+func (l *listRunner) start() (*child, error) {
 	followed, err := l.write()
 	if err != nil {
 		return nil, err
@@ -132,8 +132,8 @@ func (l *list) start() (*child, error) {
 }
 
 // run keeps the program that start has returned, until ctx ends. After a failure, the next name starts it again.
-func (l *list) run(ctx context.Context, c *child) {
-	for err := l.follow(ctx, c); ctx.Err() == nil; {
+func (l *listRunner) run(ctx context.Context, c *child) {
+	for err := l.notifyOfChanges(ctx, c); ctx.Err() == nil; {
 		if l.reportCrash(err) {
 			<-ctx.Done()
 			break
@@ -145,7 +145,7 @@ func (l *list) run(ctx context.Context, c *child) {
 		case <-l.changed:
 		}
 		if c, err = l.start(); err == nil {
-			err = l.follow(ctx, c)
+			err = l.notifyOfChanges(ctx, c)
 		}
 	}
 	l.fail(ctx.Err())
@@ -155,7 +155,7 @@ func (l *list) run(ctx context.Context, c *child) {
 type crashError struct{ error }
 
 // reportCrash returns false for any other end, and while the agent leaves.
-func (l *list) reportCrash(end error) bool {
+func (l *listRunner) reportCrash(end error) bool {
 	if _, crashed := errors.AsType[crashError](end); !crashed {
 		return false
 	}
@@ -168,9 +168,9 @@ func (l *list) reportCrash(end error) bool {
 }
 
 // follow tells the program of each change. It returns when the program has ended.
-func (l *list) follow(ctx context.Context, c *child) (failure error) {
-	ended := make(chan exit, 1)
-	go func() { ended <- l.m.await(ctx, c, func() bool { return true }, gatherChanges) }()
+func (l *listRunner) notifyOfChanges(ctx context.Context, c *child) (failure error) {
+	ended := make(chan exitStatus, 1)
+	go func() { ended <- l.m.await(ctx, c, func() bool { return true }, reloadDebounce) }()
 	// A program that has not installed its handler yet would die of the signal.
 	due := time.After(l.m.opts.ReadyAfter)
 	var changed <-chan struct{}
@@ -181,9 +181,9 @@ func (l *list) follow(ctx context.Context, c *child) (failure error) {
 		case <-due:
 			changed = l.changed
 		case <-changed:
-			<-time.After(gatherChanges)
+			<-time.After(reloadDebounce)
 			followed, err := l.write()
-			if err != nil { // it would go on with names that must stop
+			if err != nil { // otherwise it would keep running subscriptions that must stop
 				failure = err
 				c.signal(syscall.SIGKILL)
 				continue
@@ -196,7 +196,7 @@ func (l *list) follow(ctx context.Context, c *child) (failure error) {
 	}
 }
 
-func (l *list) failureOf(end exit, hadStarted bool) error {
+func (l *listRunner) failureOf(end exitStatus, hadStarted bool) error {
 	if end.signal != 0 && end.signal == l.m.opts.List.Reload {
 		return fmt.Errorf("%w, which --reload sends; if it was still starting, raise --ready-after", end.asFailure())
 	}
@@ -209,7 +209,7 @@ func (l *list) failureOf(end exit, hadStarted bool) error {
 }
 
 // fail ends all names of the present life.
-func (l *list) fail(err error) {
+func (l *listRunner) fail(err error) {
 	if !errors.Is(err, context.Canceled) {
 		l.m.opts.Logger.Warn("the program has ended, so all its subscriptions have failed", "error", err)
 	}
@@ -217,13 +217,13 @@ func (l *list) fail(err error) {
 	defer l.mu.Unlock()
 	clear(l.entries)
 	l.forgetChanges()
-	l.life.err = err
-	close(l.life.ended)
-	l.life = &programLife{ended: make(chan struct{})}
+	l.current.err = err
+	close(l.current.ended)
+	l.current = &programRun{ended: make(chan struct{})}
 }
 
 // begin starts the program with an empty list. stop returns when it has ended.
-func (l *list) begin(ctx context.Context) (stop func(), _ error) {
+func (l *listRunner) begin(ctx context.Context) (stop func(), _ error) {
 	c, err := l.start()
 	if err != nil {
 		return nil, err

@@ -19,13 +19,13 @@ import (
 )
 
 // managed is a run in which the service decides when the command runs: see Options.Each and Options.Elect.
-type managed struct {
+type managedAgent struct {
 	opts   Options
 	worker *client.Worker
 	// endpoint is nil unless Options.Each and Options.Endpoint are set.
 	endpoint *shareEndpoint
 	// list is nil unless Options.List is set. It sends a crashError to crashed.
-	list    *list
+	list    *listRunner
 	crashed chan error
 
 	// signalled is true once SIGTERM or SIGINT has arrived.
@@ -43,7 +43,12 @@ type managed struct {
 // runManaged begins a new incarnation after a crash of the program that serves a list.
 func runManaged(ctx context.Context, o Options) (int, error) {
 	for {
-		m := &managed{opts: o, children: map[*child]bool{}, campaigned: make(chan struct{}), crashed: make(chan error)}
+		m := &managedAgent{
+			opts:       o,
+			children:   map[*child]bool{},
+			campaigned: make(chan struct{}),
+			crashed:    make(chan error),
+		}
 		code, err := m.run(ctx)
 		if _, crashed := errors.AsType[crashError](err); !crashed {
 			return code, err
@@ -60,13 +65,13 @@ func runManaged(ctx context.Context, o Options) (int, error) {
 	}
 }
 
-func (m *managed) run(ctx context.Context) (int, error) {
+func (m *managedAgent) run(ctx context.Context) (int, error) {
 	o := m.opts
 	if _, err := exec.LookPath(o.Command[0]); err != nil && !strings.Contains(o.Command[0], "{") {
 		return 0, fmt.Errorf("%w: %w", ErrNotStarted, err)
 	}
 	if len(o.Each) > 0 {
-		m.offer(&o.Worker)
+		m.setHandlers(&o.Worker)
 	}
 	var beside sync.WaitGroup
 	defer beside.Wait()
@@ -120,7 +125,7 @@ func (m *managed) run(ctx context.Context) (int, error) {
 }
 
 // offer gives the worker its handlers.
-func (m *managed) offer(worker *client.Options) {
+func (m *managedAgent) setHandlers(worker *client.Options) {
 	o := &m.opts
 	o.Stdin = nil // several children cannot share a terminal
 	if o.List.Path != "" {
@@ -135,13 +140,13 @@ func (m *managed) offer(worker *client.Options) {
 }
 
 // forwardSignals hands signals to all children. The first SIGTERM or SIGINT makes the agent leave instead.
-func (m *managed) forwardSignals(ctx context.Context, leave func()) {
+func (m *managedAgent) forwardSignals(ctx context.Context, leave func()) {
 	for {
 		select {
 		case <-ctx.Done():
 			return
 		case s := <-m.opts.Signals:
-			if stops(s) && !m.signalled.Load() {
+			if isStopSignal(s) && !m.signalled.Load() {
 				m.signalled.Store(true)
 				leave()
 			} else {
@@ -151,10 +156,10 @@ func (m *managed) forwardSignals(ctx context.Context, leave func()) {
 	}
 }
 
-func (m *managed) signalAll(s os.Signal) {
+func (m *managedAgent) signalAll(s os.Signal) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if stops(s) {
+	if isStopSignal(s) {
 		m.forwardedStops = append(m.forwardedStops, s)
 	}
 	for c := range m.children {
@@ -162,14 +167,14 @@ func (m *managed) signalAll(s os.Signal) {
 	}
 }
 
-func (m *managed) watchPreemption(ctx context.Context) {
+func (m *managedAgent) watchPreemption(ctx context.Context) {
 	o := m.opts.Preemption
 	o.Logger = m.opts.Logger
 	preemption.Watch(ctx, o, func(n preemption.Notice) { m.worker.Drain(preempted(&m.opts, n)) })
 }
 
 // start runs the command with placeholders replaced. Each is in the environment too, as COORDSVC_ and its name.
-func (m *managed) start(values map[string]string, moreEnviron ...string) (*child, error) {
+func (m *managedAgent) start(values map[string]string, moreEnviron ...string) (*child, error) {
 	o := m.opts
 	environ := slices.Concat(m.opts.Environ, moreEnviron)
 	var pairs []string
@@ -201,7 +206,7 @@ func (m *managed) start(values map[string]string, moreEnviron ...string) (*child
 
 // await waits for a child. When ctx ends it sends SIGTERM, and SIGKILL after the drain timeout, or once mayRun is
 // false. It asks that at an interval.
-func (m *managed) await(ctx context.Context, c *child, mayRun func() bool, every time.Duration) exit {
+func (m *managedAgent) await(ctx context.Context, c *child, mayRun func() bool, every time.Duration) exitStatus {
 	defer func() {
 		m.mu.Lock()
 		defer m.mu.Unlock()

@@ -16,7 +16,7 @@ import (
 const ownerWait = 10 * time.Second
 
 // owner responds with the address of the worker that runs a subscription of the group.
-func (e *shareEndpoint) owner(w http.ResponseWriter, r *http.Request) {
+func (e *shareEndpoint) getOwner(w http.ResponseWriter, r *http.Request) {
 	if e.find(w, r) == nil {
 		return
 	}

@@ -27,9 +27,9 @@ type agent struct {
 	worker  *client.Worker
 	// ended is closed when the child has exited, and end is valid from then on.
 	ended chan struct{}
-	end   exit
+	end   exitStatus
 	// noticed are the clouds' notices, as many as there can be.
-	noticed chan preemption.Notice
+	preemptions chan preemption.Notice
 
 	// leaving is the signal that will stop the child, once a shutdown has begun. due is when it is sent at the latest,
 	// and killed is when the drain's time is over.
@@ -59,8 +59,8 @@ func Run(ctx context.Context, o Options) (int, error) {
 		return runManaged(ctx, o)
 	}
 	a := &agent{
-		opts: o, environ: o.Environ, ended: make(chan struct{}), due: stopped(), killed: stopped(),
-		noticed: make(chan preemption.Notice, len(o.Preemption.Clouds)),
+		opts: o, environ: o.Environ, ended: make(chan struct{}), due: newStoppedTimer(), killed: newStoppedTimer(),
+		preemptions: make(chan preemption.Notice, len(o.Preemption.Clouds)),
 	}
 	a.opts.Preemption.Logger = o.Logger
 	life, stop := context.WithCancel(context.WithoutCancel(ctx))
@@ -75,10 +75,10 @@ func Run(ctx context.Context, o Options) (int, error) {
 		a.environ = append(a.environ[:len(a.environ):len(a.environ)], EnvEndpoint+"="+at.url())
 	}
 	// Validate the worker's options before starting the child, but send nothing until the child runs.
-	o.Worker.OnDrain = a.drained
+	o.Worker.OnDrain = a.awaitChild
 	if o.StopOnLost { // the agent cannot stop a part of the child, so it stops all of it
 		o.Worker.OnClaimLost = func(_ context.Context, c client.Claim) {
-			if c.ID == "" { // not a claim that the child made and never began
+			if c.ID == "" { // ignore a claim that the child made but never started
 				o.terminate()
 			}
 		}
@@ -88,7 +88,7 @@ func Run(ctx context.Context, o Options) (int, error) {
 	}
 	var watching sync.WaitGroup
 	watching.Go(func() { a.watchState(life) })
-	watching.Go(func() { preemption.Watch(life, a.opts.Preemption, func(n preemption.Notice) { a.noticed <- n }) })
+	watching.Go(func() { preemption.Watch(life, a.opts.Preemption, func(n preemption.Notice) { a.preemptions <- n }) })
 	if at != nil {
 		at.worker = a.worker
 		go at.serve()
@@ -97,10 +97,10 @@ func Run(ctx context.Context, o Options) (int, error) {
 	a.announceExit()
 	stop()
 	watching.Wait()
-	return a.end.passed(), nil
+	return a.end.exitCode(), nil
 }
 
-func stopped() *time.Timer {
+func newStoppedTimer() *time.Timer {
 	t := time.NewTimer(time.Hour)
 	t.Stop()
 	return t
@@ -138,31 +138,31 @@ func (a *agent) supervise(ctx context.Context) {
 			close(a.ended)
 			return
 		case s := <-a.opts.Signals:
-			announced = a.signalled(s)
+			announced = a.handleSignal(s)
 		case <-early:
 			early = nil
 			select { // the same signal may also be in the channel
 			case s := <-a.opts.Signals:
-				announced = a.signalled(s)
+				announced = a.handleSignal(s)
 			case <-time.After(signalLag):
 				if a.leaving == nil {
-					announced = a.signalled(syscall.SIGTERM)
+					announced = a.handleSignal(syscall.SIGTERM)
 				}
 			}
 		case <-draining: // an operator asked for it
 			draining = nil
 			if a.leaving == nil {
-				announced = a.signalled(syscall.SIGTERM)
+				announced = a.handleSignal(syscall.SIGTERM)
 			}
-		case n := <-a.noticed:
+		case n := <-a.preemptions:
 			if a.leaving == nil {
 				announced = a.leave(syscall.SIGTERM, preempted(&a.opts, n))
 			}
 		case <-announced:
 			announced = nil
-			a.send()
+			a.sendStopSignal()
 		case <-a.due.C:
-			a.send()
+			a.sendStopSignal()
 		case <-a.killed.C:
 			a.opts.Logger.Warn("the drain window has ended; killing the child", "pid", a.child.program.Pid())
 			a.child.signal(syscall.SIGKILL)
@@ -172,9 +172,9 @@ func (a *agent) supervise(ctx context.Context) {
 
 // signalled hands a signal on. The first one that ends the child begins the drain, and follows when that
 // was acknowledged.
-func (a *agent) signalled(s os.Signal) (announced <-chan struct{}) {
-	if a.leaving != nil || !stops(s) {
-		a.send() // what came first goes first
+func (a *agent) handleSignal(s os.Signal) (announced <-chan struct{}) {
+	if a.leaving != nil || !isStopSignal(s) {
+		a.sendStopSignal() // keep the signals in order
 		a.child.signal(s)
 		return nil
 	}
@@ -202,8 +202,8 @@ func (a *agent) leave(s os.Signal, d client.Departure) (announced <-chan struct{
 		a.killed.Reset(d.Within)
 	}
 	seen := a.worker.Snapshot()
-	if seen.Err != nil || seen.Status == "" { // the program does not answer, so do not wait
-		a.send()
+	if seen.Err != nil || seen.Status == "" { // the service is not responding, so do not wait
+		a.sendStopSignal()
 		return nil
 	}
 	a.due.Reset(a.opts.SignalDelay)
@@ -211,7 +211,7 @@ func (a *agent) leave(s os.Signal, d client.Departure) (announced <-chan struct{
 }
 
 // send sends the signal that ends the child, once.
-func (a *agent) send() {
+func (a *agent) sendStopSignal() {
 	if a.leaving != nil && !a.sent {
 		a.sent = true
 		a.child.signal(a.leaving)
@@ -219,7 +219,7 @@ func (a *agent) send() {
 }
 
 // drained is the worker's OnDrain: it ends with the child, and fails as the child does.
-func (a *agent) drained(context.Context, client.Departure) error {
+func (a *agent) awaitChild(context.Context, client.Departure) error {
 	<-a.ended
 	if a.leaving != nil && a.end.signal == a.leaving { // a supervisor may have sent it before the agent did
 		return nil
@@ -229,7 +229,7 @@ func (a *agent) drained(context.Context, client.Departure) error {
 
 // After a child has ended by itself, its restart waits for the last message: for goodbye, or in an outage for
 // shortGoodbye.
-const goodbye, shortGoodbye = time.Second, 100 * time.Millisecond
+const finalMessageTimeout, finalMessageTimeoutInOutage = time.Second, 100 * time.Millisecond
 
 // announceExit reports the end of the child. A child that ended by itself is gone at once, and failed unless its
 // exit code is 0.
@@ -241,14 +241,14 @@ func (a *agent) announceExit() {
 	}
 	if a.leaving == nil {
 		d := client.Departure{Metadata: a.end.Metadata()}
-		if a.end.passed() != 0 {
+		if a.end.exitCode() != 0 {
 			d.Intent = client.HealthFailure
 		}
 		a.worker.Drain(d)
 	}
-	timeout := goodbye
+	timeout := finalMessageTimeout
 	if seen.Err != nil {
-		timeout = shortGoodbye
+		timeout = finalMessageTimeoutInOutage
 	}
 	timer := time.NewTimer(timeout)
 	defer timer.Stop()

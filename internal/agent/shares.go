@@ -46,8 +46,8 @@ func openShareEndpoint(ctx context.Context, address string, worker client.Option
 	e := &shareEndpoint{runs: map[string]*shareRun{}}
 	e.owners = sync.OnceValues(func() (*client.Owners, error) { return client.WatchOwners(ctx, worker) })
 	mux := http.NewServeMux()
-	mux.HandleFunc("GET /{run}/owner", e.owner)
-	mux.HandleFunc("POST /{run}/own", e.own)
+	mux.HandleFunc("GET /{run}/owner", e.getOwner)
+	mux.HandleFunc("POST /{run}/own", e.awaitOwnership)
 	mux.HandleFunc("POST /{run}/ready", e.handle(func(r *shareRun, _ []byte) error {
 		if !r.owned.Load() {
 			return errors.New("the program has no token yet; call POST /own first")
@@ -61,10 +61,10 @@ func openShareEndpoint(ctx context.Context, address string, worker client.Option
 	mux.HandleFunc("POST /{run}/load", e.handle(func(r *shareRun, text []byte) error {
 		return reportLoad(r.share, text)
 	}))
-	mux.HandleFunc("GET /{run}/checkpoint", e.checkpoint)
+	mux.HandleFunc("GET /{run}/checkpoint", e.getCheckpoint)
 	mux.HandleFunc("POST /{run}/checkpoint", e.handle((*shareRun).save))
 	mux.HandleFunc("POST /{run}/flush", e.flush)
-	mux.HandleFunc("GET /{run}/stopping", e.stopping)
+	mux.HandleFunc("GET /{run}/stopping", e.awaitStop)
 	var err error
 	e.endpoint, err = listen(ctx, address, mux)
 	return e, err
@@ -96,7 +96,7 @@ func (e *shareEndpoint) find(w http.ResponseWriter, r *http.Request) *shareRun {
 }
 
 // own responds with the fencing token, once the previous owner has stopped.
-func (e *shareEndpoint) own(w http.ResponseWriter, r *http.Request) {
+func (e *shareEndpoint) awaitOwnership(w http.ResponseWriter, r *http.Request) {
 	run := e.find(w, r)
 	if run == nil {
 		return
@@ -112,7 +112,7 @@ func (e *shareEndpoint) own(w http.ResponseWriter, r *http.Request) {
 }
 
 // stopping is a long poll that ends when the program is asked to stop.
-func (e *shareEndpoint) stopping(w http.ResponseWriter, r *http.Request) {
+func (e *shareEndpoint) awaitStop(w http.ResponseWriter, r *http.Request) {
 	run := e.find(w, r)
 	if run == nil {
 		return
@@ -136,7 +136,7 @@ func (e *shareEndpoint) handle(apply func(*shareRun, []byte) error) http.Handler
 		if run == nil {
 			return
 		}
-		text, ok := body(w, r)
+		text, ok := readBody(w, r)
 		if !ok {
 			return
 		}

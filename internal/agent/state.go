@@ -37,7 +37,7 @@ func (a *agent) watchState(ctx context.Context) {
 			trouble = ""
 		}
 		if err != nil && err.Error() != trouble && ctx.Err() == nil {
-			trouble = err.Error() // once, not with every look
+			trouble = err.Error() // log it once, not at every poll
 			a.opts.Logger.Warn("cannot read the child's state; keeping the last one", "error", err)
 		}
 		select {
@@ -57,14 +57,14 @@ func (a *agent) readFile(context.Context) ([]byte, error) {
 		return nil, err
 	}
 	defer f.Close() //nolint:errcheck // it was only read
-	return io.ReadAll(io.LimitReader(f, maxBody))
+	return io.ReadAll(io.LimitReader(f, maxBodyBytes))
 }
 
 // commandTime is how long the state command may take.
-const commandTime = 5 * time.Second
+const stateCommandTimeout = 5 * time.Second
 
 func (a *agent) runCommand(ctx context.Context) ([]byte, error) {
-	ctx, cancel := context.WithTimeout(ctx, commandTime)
+	ctx, cancel := context.WithTimeout(ctx, stateCommandTimeout)
 	defer cancel()
 	cmd := exec.CommandContext(ctx, "/bin/sh", "-c", a.opts.StateCommand) //nolint:gosec // the operator's own command
 	cmd.Env = a.environ
@@ -73,5 +73,5 @@ func (a *agent) runCommand(ctx context.Context) ([]byte, error) {
 	if err != nil {
 		return nil, fmt.Errorf("the state command: %w", err)
 	}
-	return text[:min(len(text), maxBody)], nil
+	return text[:min(len(text), maxBodyBytes)], nil
 }

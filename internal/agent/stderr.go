@@ -8,12 +8,12 @@ import (
 )
 
 // The words of a failure are its last lines, as far as the service keeps them beside the exit code.
-const wordLines, wordBytes = 3, 150
+const maxStderrLines, maxStderrBytes = 3, 150
 
 var colours = regexp.MustCompile(`\x1b\[[0-9;]*[a-zA-Z]`)
 
 // lastWords joins the last lines. It skips indented ones, which are usually the frames of a stack trace.
-func lastWords(stderr string) string {
+func lastLines(stderr string) string {
 	lines := strings.FieldsFunc(colours.ReplaceAllString(stderr, ""), func(r rune) bool {
 		return r == '\n' || r == '\r'
 	})
@@ -24,11 +24,12 @@ func lastWords(stderr string) string {
 	var words []string
 	for _, line := range slices.Backward(lines) {
 		line = strings.Join(strings.FieldsFunc(line, isBlank), " ")
-		if len(words) == wordLines || len(words) > 0 && len(line+" | "+strings.Join(words, " | ")) > wordBytes {
+		if len(words) == maxStderrLines ||
+			len(words) > 0 && len(line+" | "+strings.Join(words, " | ")) > maxStderrBytes {
 			break
 		}
 		if line != "" {
-			words = slices.Insert(words, 0, strings.ToValidUTF8(line[:min(len(line), wordBytes)], ""))
+			words = slices.Insert(words, 0, strings.ToValidUTF8(line[:min(len(line), maxStderrBytes)], ""))
 		}
 	}
 	return strings.Join(words, " | ")

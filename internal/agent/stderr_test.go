@@ -17,6 +17,6 @@ func TestStderrTail(t *testing.T) {
 		strings.Repeat("x", 1<<20) + "\nthe end\n":                 "the end",
 		"before\nx" + strings.Repeat("é", 200):                     "x" + strings.Repeat("é", 74),
 	} {
-		assert.Equal(t, want, lastWords(written))
+		assert.Equal(t, want, lastLines(written))
 	}
 }

@@ -124,19 +124,19 @@ func TestFollowBlocks_ABlockOutlastsItsConnection(t *testing.T) {
 	r := newRecorder()
 	b, err := New(Options{Options: bus.Options{URL: "amqp://127.0.0.1:1/", Cluster: "c", Identity: "a"}})
 	require.NoError(t, err)
-	require.NoError(t, b.RunOnce(r, func(outages *bus.Outages) {
-		outages.Consuming()
+	require.NoError(t, b.RunExclusive(r, func(outages *bus.Outages) {
+		outages.Connected()
 		await(t, "BusUp", r.up)
 		blocked := make(chan amqp.Blocking, 1)
 		blocked <- amqp.Blocking{Active: true}
 		close(blocked)
-		(&publishing{blocking: make(chan struct{})}).followBlocks(b, outages, blocked)
+		(&publisherConn{blocking: make(chan struct{})}).trackBlocks(b, outages, blocked)
 		require.ErrorContains(t, await(t, "BusDown", r.down), "blocks publishers")
 		assert.Empty(t, r.up)
 
-		next, quiet := &publishing{probed: make(chan struct{})}, make(chan amqp.Blocking)
+		next, quiet := &publisherConn{probed: make(chan struct{})}, make(chan amqp.Blocking)
 		defer close(quiet)
-		go next.followBlocks(b, outages, quiet)
+		go next.trackBlocks(b, outages, quiet)
 		close(next.probed)
 		await(t, "BusUp", r.up)
 	}))

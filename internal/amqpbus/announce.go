@@ -38,7 +38,7 @@ func (b *Bus) send(ctx context.Context, exchange, key string, m amqp.Publishing)
 
 // publishingConn returns the connection for publishing, and a channel that is closed when the broker begins to block
 // publishers.
-func (b *Bus) publishingConn() (*publishing, <-chan struct{}, error) {
+func (b *Bus) publishingConn() (*publisherConn, <-chan struct{}, error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.publishing == nil || b.publishing.blocked != nil {
@@ -47,7 +47,7 @@ func (b *Bus) publishingConn() (*publishing, <-chan struct{}, error) {
 	return b.publishing, b.publishing.blocking, nil
 }
 
-func (b *Bus) publishAndConfirm(ctx context.Context, p *publishing, exchange, key string, m amqp.Publishing) error {
+func (b *Bus) publishAndConfirm(ctx context.Context, p *publisherConn, exchange, key string, m amqp.Publishing) error {
 	confirm, err := p.messages.PublishWithDeferredConfirmWithContext(ctx, exchange, key, false, false, m)
 	if err != nil {
 		return fmt.Errorf("%w: %w", model.ErrUnavailable, err)

@@ -18,7 +18,7 @@ type Bus struct {
 
 	mu sync.Mutex
 	// publishing is nil while there is no connection to publish on.
-	publishing *publishing
+	publishing *publisherConn
 	// consumeErr and publishes are the current errors of the two connections, or nil while they work.
 	consumeErr, publishErr error
 }
@@ -46,7 +46,7 @@ func New(options Options) (*Bus, error) {
 
 // Run implements bus.Adapter. It has one connection to publish on, and one to consume.
 func (b *Bus) Run(ctx context.Context, r bus.Receiver) error {
-	return b.RunOnce(r, func(outages *bus.Outages) {
+	return b.RunExclusive(r, func(outages *bus.Outages) {
 		var publisher sync.WaitGroup
 		// Keep publishing until the consumer has stopped, because its last messages may go to the dead-letter queue.
 		publishCtx, stopPublishing := context.WithCancel(context.WithoutCancel(ctx))

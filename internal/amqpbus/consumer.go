@@ -36,7 +36,7 @@ func (c *consumer) consumeUntilClosed(ctx context.Context) (worked bool, err err
 	worked, err = c.consume(ctx)
 	if ctx.Err() == nil {
 		c.bus.setConsumeErr(err)
-		c.outages.Gone(err)
+		c.outages.Disconnected(err)
 	}
 	return worked, err
 }
@@ -63,7 +63,7 @@ func (c *consumer) consume(ctx context.Context) (worked bool, err error) {
 		err = fmt.Errorf("%w; heartbeats are still received", err)
 	}
 	c.bus.setConsumeErr(err)
-	c.outages.Consuming()
+	c.outages.Connected()
 	c.lacksShutdownQueue = shared == nil
 
 	ctx, cancel := context.WithCancelCause(ctx)

@@ -17,7 +17,7 @@ import (
 const closeTimeout = 400 * time.Millisecond
 
 // publishing is a connection for publishing. Heartbeats have their own channel, so that they delay no other message.
-type publishing struct {
+type publisherConn struct {
 	conn            *amqp.Connection
 	beats, messages *amqp.Channel
 	// probes is the name of an exclusive queue to which this connection publishes, to learn whether the broker blocks
@@ -50,8 +50,8 @@ func (b *Bus) publishUntilClosed(ctx context.Context, outages *bus.Outages) (wor
 	return true, b.publishUntil(ctx, p, ended)
 }
 
-func (b *Bus) openPublishing(ctx context.Context) (*publishing, error) {
-	p := &publishing{blocking: make(chan struct{}), probed: make(chan struct{})}
+func (b *Bus) openPublishing(ctx context.Context) (*publisherConn, error) {
+	p := &publisherConn{blocking: make(chan struct{}), probed: make(chan struct{})}
 	var err error
 	p.conn, err = b.open(ctx, "publish", func(conn *amqp.Connection) error {
 		err := b.declareExchange(conn, b.options.Prefix)
@@ -99,12 +99,12 @@ func openConfirmChannel(conn *amqp.Connection) (*amqp.Channel, error) {
 	return ch, nil
 }
 
-func (p *publishing) close() { _ = p.conn.CloseDeadline(time.Now().Add(closeTimeout)) }
+func (p *publisherConn) close() { _ = p.conn.CloseDeadline(time.Now().Add(closeTimeout)) }
 
-func (b *Bus) setPublishing(p *publishing) { b.updateState(func() { b.publishing = p }) }
+func (b *Bus) setPublishing(p *publisherConn) { b.updateState(func() { b.publishing = p }) }
 
 // setBlocked records why the broker blocks publishers, or nil when the block has ended.
-func (b *Bus) setBlocked(p *publishing, reason error) {
+func (b *Bus) setBlocked(p *publisherConn, reason error) {
 	b.updateState(func() {
 		switch {
 		case p.blocked == nil && reason != nil:
@@ -116,7 +116,7 @@ func (b *Bus) setBlocked(p *publishing, reason error) {
 	})
 }
 
-func (b *Bus) blocks(p *publishing) bool {
+func (b *Bus) blocks(p *publisherConn) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return p.blocked != nil
@@ -127,7 +127,7 @@ func blockedFor(reason string) error { return errors.New("RabbitMQ blocks publis
 // watch returns a channel that gets an error when the connection or one of its channels closes, and tracks whether the
 // broker blocks publishers. It reads the library's notifications in their own goroutines, because the library blocks on
 // them while a publish waits for the library.
-func (p *publishing) watch(b *Bus, outages *bus.Outages) <-chan error {
+func (p *publisherConn) watch(b *Bus, outages *bus.Outages) <-chan error {
 	ended := make(chan error, 3)
 	for _, closed := range []chan *amqp.Error{
 		p.conn.NotifyClose(make(chan *amqp.Error, 1)), p.beats.NotifyClose(make(chan *amqp.Error, 1)),
@@ -135,13 +135,13 @@ func (p *publishing) watch(b *Bus, outages *bus.Outages) <-chan error {
 	} {
 		go func() { ended <- closedError(<-closed) }()
 	}
-	go p.followBlocks(b, outages, p.conn.NotifyBlocked(make(chan amqp.Blocking, 1)))
+	go p.trackBlocks(b, outages, p.conn.NotifyBlocked(make(chan amqp.Blocking, 1)))
 	return ended
 }
 
 // followBlocks tracks the broker's blocks. A block stays in force when the connection ends, because workers may still
 // be blocked. It ends when the next connection's first probe comes back.
-func (p *publishing) followBlocks(b *Bus, outages *bus.Outages, blocked <-chan amqp.Blocking) {
+func (p *publisherConn) trackBlocks(b *Bus, outages *bus.Outages, blocked <-chan amqp.Blocking) {
 	for probed := p.probed; ; probed = nil {
 		var reason error
 		select {
@@ -160,7 +160,7 @@ func (p *publishing) followBlocks(b *Bus, outages *bus.Outages, blocked <-chan a
 }
 
 // publishUntil sends heartbeats until the connection ends, but none while the broker blocks publishers.
-func (b *Bus) publishUntil(ctx context.Context, p *publishing, ended <-chan error) error {
+func (b *Bus) publishUntil(ctx context.Context, p *publisherConn, ended <-chan error) error {
 	probes := time.NewTicker(b.options.probeEvery())
 	defer probes.Stop()
 	err := b.probe(p)
@@ -179,7 +179,7 @@ func (b *Bus) publishUntil(ctx context.Context, p *publishing, ended <-chan erro
 	return closeReason(err, ended)
 }
 
-func (b *Bus) publishBeat(ctx context.Context, p *publishing, m *bus.Message) error {
+func (b *Bus) publishBeat(ctx context.Context, p *publisherConn, m *bus.Message) error {
 	if b.blocks(p) {
 		b.Counts.Dropped.Add(1)
 		return nil
@@ -201,7 +201,7 @@ func closeReason(err error, ended <-chan error) error {
 
 // probe publishes a message to this connection's own queue. A broker announces a block only to connections that
 // publish, and an idle replica must know too that workers' heartbeats cannot arrive.
-func (b *Bus) probe(p *publishing) error {
+func (b *Bus) probe(p *publisherConn) error {
 	if b.blocks(p) {
 		return nil
 	}

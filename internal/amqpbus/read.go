@@ -13,7 +13,7 @@ import (
 // readOwn reads the replica's own queue, which has heartbeats and assignments. It acknowledges messages in batches,
 // once they are queued for the receiver.
 func (c *consumer) readOwn(ctx context.Context, deliveries <-chan amqp.Delivery, deadLetters chan<- deadLetter) {
-	live := c.bus.NewLive(c.receiver, c.outages)
+	live := c.bus.NewDispatcher(c.receiver, c.outages)
 	ctx, stop := context.WithCancel(ctx)
 	var handling sync.WaitGroup
 	defer handling.Wait()
@@ -25,7 +25,7 @@ func (c *consumer) readOwn(ctx context.Context, deliveries <-chan amqp.Delivery,
 	waiting := 0
 	ack := func() {
 		if last != nil {
-			_ = last.Ack(true) // if the connection is gone, so is its queue
+			_ = last.Ack(true) // an error is harmless, because the queue is deleted with the connection
 		}
 		last = nil
 		waiting = 0
@@ -37,7 +37,7 @@ func (c *consumer) readOwn(ctx context.Context, deliveries <-chan amqp.Delivery,
 			if !open || ctx.Err() != nil {
 				return
 			}
-			c.take(ctx, &d, live, deadLetters)
+			c.handleDelivery(ctx, &d, live, deadLetters)
 			last = &d
 			waiting++
 			if waiting >= ackEvery {
@@ -52,9 +52,11 @@ func (c *consumer) readOwn(ctx context.Context, deliveries <-chan amqp.Delivery,
 	}
 }
 
-// take delivers a message of the replica's own queue, without retries. A rejected one is dead-lettered by another
-// goroutine, so that reading never waits for the broker.
-func (c *consumer) take(ctx context.Context, d *amqp.Delivery, live *bus.Live, deadLetters chan<- deadLetter) {
+// handleDelivery delivers a message of the replica's own queue, without retries. A rejected one is dead-lettered by
+// another goroutine, so that reading never waits for the broker.
+func (c *consumer) handleDelivery(
+	ctx context.Context, d *amqp.Delivery, live *bus.Dispatcher, deadLetters chan<- deadLetter,
+) {
 	refuse := func(reason error) {
 		select {
 		case deadLetters <- deadLetter{*d, reason}:
@@ -67,6 +69,6 @@ func (c *consumer) take(ctx context.Context, d *amqp.Delivery, live *bus.Live, d
 	case d.Headers[headerUnreadable] != nil:
 		refuse(errHeaders)
 	default:
-		live.Take(ctx, m, refuse)
+		live.Dispatch(ctx, m, refuse)
 	}
 }

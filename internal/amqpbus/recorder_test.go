@@ -58,7 +58,7 @@ func (r *recorder) ReceiveAssignment(_ context.Context, a model.Assignment) erro
 	return err
 }
 
-func (r *recorder) ReceiveRefusal(context.Context, model.MessageError) {}
+func (r *recorder) ReceiveMessageError(context.Context, model.MessageError) {}
 
 func (r *recorder) BusUp() {
 	if r.up != nil {

@@ -12,7 +12,7 @@ import (
 // readShared reads the shutdown queue. It acknowledges a notification once that is committed or dead-lettered.
 func (c *consumer) readShared(ctx context.Context, deliveries <-chan amqp.Delivery) {
 	ctx, cancel := context.WithCancel(ctx)
-	commits := c.bus.NewCommits(c.receiver)
+	commits := c.bus.NewShutdownQueue(c.receiver)
 	defer commits.Wait()
 	defer cancel()
 	var aside deadLetterBacklog
@@ -36,7 +36,7 @@ func (c *consumer) readShared(ctx context.Context, deliveries <-chan amqp.Delive
 	}
 }
 
-func (c *consumer) offer(ctx context.Context, commits *bus.Commits, d *amqp.Delivery, refused chan<- deadLetter) {
+func (c *consumer) offer(ctx context.Context, commits *bus.ShutdownQueue, d *amqp.Delivery, refused chan<- deadLetter) {
 	done := func(refusal error) {
 		if refusal != nil {
 			refused <- deadLetter{*d, refusal}
@@ -50,7 +50,7 @@ func (c *consumer) offer(ctx context.Context, commits *bus.Commits, d *amqp.Deli
 	case d.Headers[headerUnreadable] != nil:
 		done(errHeaders)
 	default:
-		commits.Take(ctx, m, done)
+		commits.Enqueue(ctx, m, done)
 	}
 }
 

@@ -135,7 +135,7 @@ func (b *Bus) bind(ch *amqp.Channel, t topology) error {
 // exchange would deliver nothing. If the exchange is missing, the error makes the bus declare everything again. The
 // same holds for the dead-letter queue, which has no consumer that would notice.
 func (b *Bus) keepBound(ctx context.Context, conn *amqp.Connection, t topology, ended chan<- error) {
-	for bus.Pause(ctx, b.options.Silence) {
+	for bus.SleepWithJitter(ctx, b.options.Silence) {
 		if err := b.bindAgain(conn, t); err != nil {
 			ended <- err
 			return

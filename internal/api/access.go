@@ -42,7 +42,7 @@ func (a *API) authenticate(r *http.Request, path string) (*http.Request, error) 
 	}
 	p, err := a.opts.Access.Authenticate(r)
 	if err != nil {
-		if limited := a.opts.Limiter.Stranger(r); limited != nil {
+		if limited := a.opts.Limiter.Unauthenticated(r); limited != nil {
 			return r, limited
 		}
 		a.countRefusal(auth.RefusedUnknown)
@@ -77,8 +77,8 @@ func needsNoToken(r *http.Request, path string) bool {
 }
 
 func (a *API) countRefusal(reason string) {
-	if a.opts.Refused != nil {
-		a.opts.Refused(reason)
+	if a.opts.OnRejected != nil {
+		a.opts.OnRejected(reason)
 	}
 }
 
@@ -146,7 +146,7 @@ func (a *API) authorize(r *http.Request, operation string, request any) error {
 	p, err := a.checkScope(r, operation)
 	call := a.rules[operation]
 	// A batch names no instance: each of its heartbeats is counted by itself.
-	counted := byInstance(call) && operation != opBatch && a.opts.Limiter.Limits(r)
+	counted := isLimitedPerWorker(call) && operation != opBatch && a.opts.Limiter.IsLimited(r)
 	if err != nil || p == nil && !counted {
 		return err
 	}
@@ -188,10 +188,10 @@ func (a *API) checkScope(r *http.Request, operation string) (*auth.Principal, er
 			fmt.Sprintf("The token's scope is %s; this call needs %s.", p.Scope, scopeNames(a.rules[operation].Scopes)),
 		}
 	}
-	if !p.Team().Bound() && len(p.Instances) == 0 {
+	if !p.Team().Restricted() && len(p.Instances) == 0 {
 		return nil, nil
 	}
-	return new(p), nil // a copy, so that only a bound principal is allocated
+	return new(p), nil // copy here, so that the common case does not allocate
 }
 
 // checkBinding returns an error if the groups and workers to which a principal is limited do not include a request's
@@ -201,7 +201,7 @@ func (a *API) checkBinding(p *auth.Principal, b *contract.Binding, s subject) er
 	detail := ""
 	switch {
 	case about == contract.Nothing:
-	case s.group == "" && p.Team().Bound() && !b.Narrows:
+	case s.group == "" && p.Team().Restricted() && !b.Narrows:
 		detail = "The token is bound to the groups " + p.Team().String() +
 			", and this call covers all. Name one of them, where the call takes a group."
 	case s.group != "" && !p.Team().Has(s.group):
@@ -211,7 +211,7 @@ func (a *API) checkBinding(p *auth.Principal, b *contract.Binding, s subject) er
 		}
 		detail = fmt.Sprintf("The token is bound to the groups %s, and not to %s.", p.Team(), other)
 	case about == contract.Peers, about == contract.Instance && p.CoversInstance(s.instance),
-		about == contract.Candidate && speaksForCandidate(p, s.instance):
+		about == contract.Candidate && mayActAsCandidate(p, s.instance):
 	case about == contract.Instance, about == contract.Candidate:
 		detail = fmt.Sprintf("The token is bound to the instances %s, and not to %s.", strings.Join(p.Instances, ", "),
 			s.instance)
@@ -228,7 +228,7 @@ func (a *API) checkBinding(p *auth.Principal, b *contract.Binding, s subject) er
 
 // speaksForCandidate reports whether a principal may act as a candidate in an election. A candidate's identity is its
 // instance id, optionally followed by a suffix that differs for each process.
-func speaksForCandidate(p *auth.Principal, identity string) bool {
+func mayActAsCandidate(p *auth.Principal, identity string) bool {
 	end := strings.LastIndexByte(identity, '/')
 	return p.CoversInstance(identity) || end > 0 && p.CoversInstance(identity[:end])
 }
@@ -252,5 +252,5 @@ func (a *API) mayStillRead(r *http.Request) bool {
 
 // readerOf returns a reader that sees only the caller's groups.
 func (a *API) readerOf(ctx context.Context) query.Source {
-	return query.Narrow(a.reader, auth.TeamOf(ctx))
+	return query.RestrictTo(a.reader, auth.TeamOf(ctx))
 }

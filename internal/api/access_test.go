@@ -69,7 +69,7 @@ func startGuarded(t *testing.T) *guarded {
 		o.Metrics = http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 			w.Header().Set("Content-Type", "text/plain; version=0.0.4")
 		})
-		o.Refused = func(reason string) {
+		o.OnRejected = func(reason string) {
 			g.mu.Lock()
 			defer g.mu.Unlock()
 			g.why[reason]++

@@ -49,7 +49,7 @@ func (h *handlers) ListAssignments(
 		State: states,
 	})
 	return apigen.ListAssignments200JSONResponse{
-		Items: each(list.Items, assignment), NextCursor: orNull(list.NextCursor), Total: list.Total,
+		Items: mapSlice(list.Items, assignment), NextCursor: orNull(list.NextCursor), Total: list.Total,
 	}, err
 }
 

@@ -17,7 +17,7 @@ import (
 
 // audited marks an operator's request for the audit. Without tokens, only a call that no worker may make shows that
 // an operator sent it.
-func (a *API) audited(r *http.Request, operation string) *http.Request {
+func (a *API) withAuditInfo(r *http.Request, operation string) *http.Request {
 	call := a.rules[operation]
 	if call == nil || !call.Audited() {
 		return r
@@ -40,22 +40,29 @@ func (h *handlers) ListAudit(
 	q := query.AuditQuery{
 		Page: page(p.Limit, p.Cursor), Group: wire.Value(p.Group), By: wire.Value(p.By), Address: wire.Value(p.Address),
 		Action: wire.Value(p.Action), Name: wire.Value(p.Name),
-		Since: wrong.Time("/since", withOffset(p.Since)), Until: wrong.Time("/until", withOffset(p.Until)),
+		Since: wrong.Time("/since", restorePlusSign(p.Since)), Until: wrong.Time("/until", restorePlusSign(p.Until)),
 	}
 	if err := wrong.Err(); err != nil {
 		return nil, err
 	}
 	list, err := h.readerOf(ctx).Audit(q)
 	return apigen.ListAudit200JSONResponse{
-		Items: each(list.Items, auditRecord), NextCursor: orNull(list.NextCursor), Total: list.Total,
+		Items: mapSlice(list.Items, auditRecord), NextCursor: orNull(list.NextCursor), Total: list.Total,
 	}, err
 }
 
 func auditRecord(r state.AuditRecord) apigen.AuditRecord {
 	return apigen.AuditRecord{
-		ID: r.ID, At: responseTime(r.At), By: orNull(r.By), Scope: orNull(r.Scope), Address: r.Address,
+		ID:        r.ID,
+		At:        responseTime(r.At),
+		By:        orNull(r.By),
+		Scope:     orNull(r.Scope),
+		Address:   r.Address,
 		Via:       string(r.Via),
-		UserAgent: orNull(r.UserAgent), Action: r.Action, Group: orNull(r.Group), Changes: each(r.Changes, auditChange),
+		UserAgent: orNull(r.UserAgent),
+		Action:    r.Action,
+		Group:     orNull(r.Group),
+		Changes:   mapSlice(r.Changes, auditChange),
 	}
 }
 

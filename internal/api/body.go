@@ -22,26 +22,26 @@ import (
 const maxPooledBuffer = 64 << 10
 
 // bodies reads request bodies into pooled buffers, and decodes them.
-type bodies struct {
+type bodyReader struct {
 	limit, batchLimit int64
 	buffers           sync.Pool
 	// vocabularies has the known keys of each call, by method and route.
-	vocabularies map[string]*vocabulary
+	knownNames map[string]*knownNames
 	// noteRefusal records why a worker's message was rejected.
-	noteRefusal func(context.Context, model.PeerKey, model.MessageKind, error)
+	recordInvalid func(context.Context, model.PeerKey, model.MessageKind, error)
 }
 
 // bodyBuffer is a pooled buffer for one request's body. Decoded values must not point into it.
 type bodyBuffer struct{ data []byte }
 
-func newBodies(limit, batchLimit int64) *bodies {
-	return &bodies{
+func newBodyReader(limit, batchLimit int64) *bodyReader {
+	return &bodyReader{
 		limit: limit, batchLimit: batchLimit,
 		buffers: sync.Pool{New: func() any { return &bodyBuffer{data: make([]byte, 0, 1024)} }},
 	}
 }
 
-func (b *bodies) take() *bodyBuffer {
+func (b *bodyReader) take() *bodyBuffer {
 	buf, ok := b.buffers.Get().(*bodyBuffer)
 	if !ok {
 		return &bodyBuffer{}
@@ -49,7 +49,7 @@ func (b *bodies) take() *bodyBuffer {
 	return buf
 }
 
-func (b *bodies) put(buf *bodyBuffer) {
+func (b *bodyReader) put(buf *bodyBuffer) {
 	if cap(buf.data) > maxPooledBuffer {
 		return
 	}
@@ -59,7 +59,7 @@ func (b *bodies) put(buf *bodyBuffer) {
 
 // Bind implements echo.Binder. The generated server uses it only for bodies, and expects io.EOF for an optional body
 // that is absent.
-func (b *bodies) Bind(into any, c echo.Context) error {
+func (b *bodyReader) Bind(into any, c echo.Context) error {
 	buf := b.take()
 	defer b.put(buf)
 	if err := b.read(c.Response().Writer, c.Request(), b.limit, buf); err != nil {
@@ -71,13 +71,13 @@ func (b *bodies) Bind(into any, c echo.Context) error {
 	if lease, is := into.(*apigen.TermRequest); is {
 		lease.Epoch = -1 // a missing epoch must not read as 0, which releases any term
 	}
-	names, ofOperator := b.vocabularies[c.Request().Method+c.Path()]
+	names, ofOperator := b.knownNames[c.Request().Method+c.Path()]
 	if !ofOperator {
 		typos, err := wire.UnmarshalWithTypos(buf.data, into)
 		addWarnings(c.Response().Header(), typos)
 		c.SetRequest(withTypos(c.Request(), typos))
 		if _, isShutdown := into.(*apigen.ShutdownRequest); isShutdown && err != nil {
-			b.noteRefusal(c.Request().Context(), wire.SenderOf(buf.data), model.MessageShutdown, err)
+			b.recordInvalid(c.Request().Context(), wire.SenderOf(buf.data), model.MessageShutdown, err)
 		}
 		return err
 	}
@@ -88,11 +88,11 @@ func (b *bodies) Bind(into any, c echo.Context) error {
 }
 
 // read reads the whole body into buf. It fails if the body has more than limit bytes.
-func (b *bodies) read(w http.ResponseWriter, r *http.Request, limit int64, buf *bodyBuffer) error {
+func (b *bodyReader) read(w http.ResponseWriter, r *http.Request, limit int64, buf *bodyBuffer) error {
 	if r.ContentLength == 0 {
 		return nil
 	}
-	if err := declaredJSON(r.Header); err != nil {
+	if err := checkContentType(r.Header); err != nil {
 		return err
 	}
 	body := r.Body
@@ -145,7 +145,7 @@ type mediaError struct{ detail string }
 
 func (e *mediaError) Error() string { return e.detail }
 
-func declaredJSON(h http.Header) error {
+func checkContentType(h http.Header) error {
 	if encoding := h.Get("Content-Encoding"); encoding != "" && !strings.EqualFold(encoding, "identity") {
 		return &mediaError{fmt.Sprintf("Send the body uncompressed, not with Content-Encoding %q.", encoding)}
 	}

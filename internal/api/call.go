@@ -15,7 +15,7 @@ import (
 
 // call is the middleware of the generated server. It applies the contract's rules for access, the audit and query
 // parameters.
-func (a *API) call(next apigen.StrictHandlerFunc, operation string) apigen.StrictHandlerFunc {
+func (a *API) applyContract(next apigen.StrictHandlerFunc, operation string) apigen.StrictHandlerFunc {
 	return func(c echo.Context, request any) (any, error) {
 		if err := a.authorizeRouted(c, operation, request); err != nil {
 			return nil, err
@@ -23,7 +23,7 @@ func (a *API) call(next apigen.StrictHandlerFunc, operation string) apigen.Stric
 		if err, is := c.Get(nearMissKey).(error); is {
 			return nil, err
 		}
-		r := a.audited(c.Request(), operation)
+		r := a.withAuditInfo(c.Request(), operation)
 		c.SetRequest(r.WithContext(context.WithValue(r.Context(), responseHeaderKey{}, c.Response().Header())))
 		if params := reflect.ValueOf(request).FieldByName("Params"); params.IsValid() {
 			if err := a.checkParameters(operation, params); err != nil {

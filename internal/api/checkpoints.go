@@ -17,7 +17,7 @@ func (h *handlers) ListCheckpoints(
 	}
 	list, err := h.reader.Checkpoints(r.Group, page(r.Params.Limit, r.Params.Cursor))
 	return apigen.ListCheckpoints200JSONResponse{
-		Items: each(list.Items, checkpoint), NextCursor: orNull(list.NextCursor), Total: list.Total,
+		Items: mapSlice(list.Items, checkpoint), NextCursor: orNull(list.NextCursor), Total: list.Total,
 	}, err
 }
 
@@ -73,7 +73,7 @@ func (h *handlers) ListFormerCheckpoints(
 	filter := formerFilter(wire.Value(r.Params.Pattern), r.Params.Cause, r.Params.WithinSeconds, r.Params.Earlier)
 	list, err := h.reader.Formers(r.Group, filter, page(r.Params.Limit, r.Params.Cursor))
 	return apigen.ListFormerCheckpoints200JSONResponse{
-		Items: each(list.Items, formerCheckpoint), NextCursor: orNull(list.NextCursor), Total: list.Total,
+		Items: mapSlice(list.Items, formerCheckpoint), NextCursor: orNull(list.NextCursor), Total: list.Total,
 	}, err
 }
 
@@ -99,7 +99,7 @@ func formerFilter(pattern string, cause *string, within *float64, earlier *bool)
 	}
 }
 
-func formerCheckpoint(f *state.Former) apigen.FormerCheckpoint {
+func formerCheckpoint(f *state.FormerCheckpoint) apigen.FormerCheckpoint {
 	return apigen.FormerCheckpoint{
 		Subscription: f.Subscription, Cause: string(f.Cause), LostAt: responseTime(f.LostAt),
 		Value:   configBody(f.Value),

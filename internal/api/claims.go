@@ -56,7 +56,7 @@ func (h *handlers) ListClaims(
 		State:        states,
 	})
 	return apigen.ListClaims200JSONResponse{
-		Items: each(list.Items, claim), NextCursor: orNull(list.NextCursor), Total: list.Total,
+		Items: mapSlice(list.Items, claim), NextCursor: orNull(list.NextCursor), Total: list.Total,
 	}, err
 }
 
@@ -80,7 +80,7 @@ func claim(c query.Claim) apigen.Claim {
 		Group:        c.Group,
 		Subscription: c.Subscription,
 		InstanceID:   c.Holder,
-		FencingToken: signed(c.Token),
+		FencingToken: toInt64(c.Token),
 		State:        apigen.ClaimState(c.State),
 		Ready:        c.Ready,
 		NotBefore:    timeOrNull(c.NotBefore),
@@ -92,4 +92,4 @@ func claim(c query.Claim) apigen.Claim {
 }
 
 // signed converts a counter to the int64 of the API. No counter comes near that type's limit.
-func signed(n uint64) int64 { return int64(min(n, math.MaxInt64)) }
+func toInt64(n uint64) int64 { return int64(min(n, math.MaxInt64)) }

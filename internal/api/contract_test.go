@@ -65,7 +65,7 @@ func TestKinds_EveryKindOfProblemIsInTheContract(t *testing.T) {
 		"malformed-json", "wrong-type", "bad-parameter", "cross-site", "no-such-path", "method-not-allowed",
 		"too-large", "unsupported-media-type", "unauthenticated", "forbidden", "internal",
 	}
-	for _, k := range kinds() {
+	for _, k := range errorMappings() {
 		slugs = append(slugs, k.slug)
 	}
 	slices.Sort(slugs)

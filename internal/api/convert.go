@@ -49,7 +49,7 @@ func duration(s float64) time.Duration {
 }
 
 // each maps a slice. It never returns nil, so that an empty list is encoded as [].
-func each[From, To any](from []From, convert func(From) To) []To {
+func mapSlice[From, To any](from []From, convert func(From) To) []To {
 	to := make([]To, len(from))
 	for i := range from {
 		to[i] = convert(from[i])
@@ -92,7 +92,7 @@ func page(limit *int, cursor *string) model.Page {
 }
 
 func enums[To, From ~string](values *[]From) []To {
-	return each(wire.Value(values), func(v From) To { return To(v) })
+	return mapSlice(wire.Value(values), func(v From) To { return To(v) })
 }
 
 // location returns the Location header for a new record.

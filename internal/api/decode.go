@@ -29,7 +29,7 @@ func (b *batchItems) UnmarshalJSONFrom(dec *jsontext.Decoder) error {
 	}
 	b.count = 0
 	b.items = []batchItem{}
-	return wire.Elements(dec, func() error {
+	return wire.ForEachElement(dec, func() error {
 		text, err := dec.ReadValue()
 		b.count++
 		if err == nil && b.count <= b.limit {

@@ -16,7 +16,7 @@ func (h *handlers) ListDeliveries(
 	list, err := h.webhooks(ctx).Deliveries(r.ID,
 		webhook.DeliveriesRequest{Page: page(r.Params.Limit, r.Params.Cursor), Status: status})
 	return apigen.ListDeliveries200JSONResponse{
-		Items: each(list.Items, delivery), NextCursor: orNull(list.NextCursor), Total: list.Total,
+		Items: mapSlice(list.Items, delivery), NextCursor: orNull(list.NextCursor), Total: list.Total,
 	}, err
 }
 
@@ -47,7 +47,7 @@ func delivery(d state.Delivery) apigen.Delivery {
 		NextAttemptAt: timeOrNull(d.NextAttemptAt),
 		FinishedAt:    timeOrNull(d.FinishedAt),
 		AttemptCount:  d.AttemptCount,
-		Attempts:      each(d.Attempts, attempt),
+		Attempts:      mapSlice(d.Attempts, attempt),
 	}
 	if len(d.Event) > 0 {
 		out.Event = new(object(d.Event))

@@ -14,7 +14,7 @@ func (h *handlers) AcquireElection(
 	ctx context.Context, r apigen.AcquireElectionRequestObject,
 ) (apigen.AcquireElectionResponseObject, error) {
 	b := r.Body
-	t, err := candidate(r.Params.Group, b.Group, r.Name, b.Identity)
+	t, err := parseCandidate(r.Params.Group, b.Group, r.Name, b.Identity)
 	if err != nil {
 		return nil, err
 	}
@@ -27,7 +27,7 @@ func (h *handlers) AcquireElection(
 func (h *handlers) RenewElection(
 	ctx context.Context, r apigen.RenewElectionRequestObject,
 ) (apigen.RenewElectionResponseObject, error) {
-	t, err := lease(r.Params.Group, r.Name, r.Body)
+	t, err := parseLease(r.Params.Group, r.Name, r.Body)
 	if err != nil {
 		return nil, err
 	}
@@ -38,7 +38,7 @@ func (h *handlers) RenewElection(
 func (h *handlers) ReleaseElection(
 	ctx context.Context, r apigen.ReleaseElectionRequestObject,
 ) (apigen.ReleaseElectionResponseObject, error) {
-	t, err := lease(r.Params.Group, r.Name, r.Body)
+	t, err := parseLease(r.Params.Group, r.Name, r.Body)
 	if err != nil {
 		return nil, err
 	}
@@ -67,13 +67,13 @@ func (h *handlers) ListElections(
 		Page: page(p.Limit, p.Cursor), Group: wire.Value(p.Group), Identity: wire.Value(p.Identity), State: states,
 	})
 	return apigen.ListElections200JSONResponse{
-		Items: each(list.Items, election), NextCursor: orNull(list.NextCursor), Total: list.Total,
+		Items: mapSlice(list.Items, election), NextCursor: orNull(list.NextCursor), Total: list.Total,
 	}, err
 }
 
 // candidate returns the election and the caller's identity from a request. A group in the query takes precedence over
 // one in the body.
-func candidate(inQuery, inBody *string, name, identity string) (coordinator.Lease, error) {
+func parseCandidate(inQuery, inBody *string, name, identity string) (coordinator.Lease, error) {
 	t := coordinator.Lease{Group: wire.Value(inQuery), Name: name, Identity: identity}
 	var wrong wire.Fields
 	if t.Group == "" && inBody != nil {
@@ -84,8 +84,8 @@ func candidate(inQuery, inBody *string, name, identity string) (coordinator.Leas
 }
 
 // lease returns the lease that a request claims to hold.
-func lease(group *string, name string, b *apigen.TermRequest) (coordinator.Lease, error) {
-	t, err := candidate(group, b.Group, name, b.Identity)
+func parseLease(group *string, name string, b *apigen.TermRequest) (coordinator.Lease, error) {
+	t, err := parseCandidate(group, b.Group, name, b.Identity)
 	if b.Epoch < 0 {
 		return t, model.Invalid("/epoch", "is missing or negative; send the epoch that acquire returned")
 	}
@@ -100,7 +100,7 @@ func electionAttempt(e query.Election, identity string, won bool) apigen.Electio
 		Identity:              identity,
 		IsLeader:              won,
 		CurrentLeader:         orNull(e.Leader),
-		Epoch:                 signed(e.Epoch),
+		Epoch:                 toInt64(e.Epoch),
 		TTLSeconds:            e.TTL.Seconds(),
 		LeaseRemainingSeconds: e.Remaining.Seconds(),
 		Version:               e.Version,
@@ -113,7 +113,7 @@ func election(e query.Election) apigen.Election {
 		Name:                  e.Name,
 		State:                 apigen.ElectionState(e.State),
 		CurrentLeader:         orNull(e.Leader),
-		Epoch:                 signed(e.Epoch),
+		Epoch:                 toInt64(e.Epoch),
 		TTLSeconds:            e.TTL.Seconds(),
 		LeaseRemainingSeconds: e.Remaining.Seconds(),
 		AcquiredAt:            responseTime(e.AcquiredAt),

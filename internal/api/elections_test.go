@@ -207,7 +207,7 @@ func shortWriteTimeout(s *httptest.Server) { s.Config.WriteTimeout = 100 * time.
 
 func TestAnswerTo_NotHolderErrorsAreMapped(t *testing.T) {
 	t.Parallel()
-	a := &API{kinds: kinds()}
+	a := &API{errorMappings: errorMappings()}
 	out := a.responseFor(&model.NotHolderError{Identity: "a", Epoch: 1})
 	assert.Equal(t, http.StatusConflict, out.problem.Status)
 	assert.Nil(t, out.problem.Holder)

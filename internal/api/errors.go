@@ -10,7 +10,7 @@ import (
 )
 
 // kind maps an error to a problem type. It is a row of the table in kinds.
-type kind struct {
+type errorMapping struct {
 	is error
 	// slug names one of ProblemTypes.
 	slug string
@@ -21,9 +21,9 @@ type kind struct {
 }
 
 // kinds maps errors to problems, and the first match wins. It must have every sentinel error of the package model.
-func kinds() []kind {
+func errorMappings() []errorMapping {
 	const unavailable = "The change may not be stored. Retry the request."
-	return []kind{
+	return []errorMapping{
 		{is: model.ErrInvalid, slug: "invalid"},
 		{is: model.ErrNotFound, slug: "not-found"},
 		{is: model.ErrOtherGroup, slug: "forbidden"},

@@ -32,8 +32,8 @@ func (a *API) events(w http.ResponseWriter, r *http.Request, params apigen.ListE
 		return err
 	}
 	var wrong wire.Fields
-	filter.Since = wrong.Time("/since", withOffset(params.Since))
-	if wrong.Err() != nil { // version e4b7771 has no such parameter, and accepts any value
+	filter.Since = wrong.Time("/since", restorePlusSign(params.Since))
+	if wrong.Err() != nil { // an invalid value is not an error, because version e4b7771 ignored this parameter
 		addWarning(w.Header(), "since is not a time such as 2026-01-02T15:04:05Z. It was ignored.")
 	}
 	filter.Page = page(params.Limit, params.Cursor)
@@ -42,7 +42,7 @@ func (a *API) events(w http.ResponseWriter, r *http.Request, params apigen.ListE
 }
 
 // withOffset restores the plus sign of a time's offset, which is a space in a query that was not escaped.
-func withOffset(text *string) *string {
+func restorePlusSign(text *string) *string {
 	return optional(text, func(t string) string { return unescapedPlus.ReplaceAllString(t, "+$1") })
 }
 
@@ -57,7 +57,7 @@ func (a *API) writeEventPage(w http.ResponseWriter, source query.Source, filter 
 		return err
 	}
 	return a.sendJSON(w, http.StatusOK, apigen.EventList{
-		Items: each(list.Items, eventBody), NextCursor: orNull(list.NextCursor), Total: list.Total,
+		Items: mapSlice(list.Items, eventBody), NextCursor: orNull(list.NextCursor), Total: list.Total,
 		Head: head.String(),
 	})
 }

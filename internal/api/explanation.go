@@ -16,7 +16,7 @@ func (h *handlers) GetExplanation(
 	e, err := h.reader.Explain(model.SubscriptionKey{Group: r.Group, Subscription: sub})
 	return apigen.GetExplanation200JSONResponse{
 		Group: r.Group, Subscription: orNull(sub), Summary: e.Summary, WorkerCount: e.WorkerCount,
-		Workers: each(e.Workers, explainedWorker), Next: each(e.Next, explainedStep),
+		Workers: mapSlice(e.Workers, explainedWorker), Next: mapSlice(e.Next, explainedStep),
 	}, err
 }
 

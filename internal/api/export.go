@@ -43,8 +43,11 @@ func NewExport(s *state.State, group string, takenAt time.Time, withFormer bool)
 	}
 	names, running := s.NamesToExport(group)
 	head := apigen.GroupExport{
-		Format: model.ExportFormat, Group: group, TakenAt: responseTime(takenAt), HighestToken: signed(s.NewestEntry()),
-		Running: running,
+		Format:       model.ExportFormat,
+		Group:        group,
+		TakenAt:      responseTime(takenAt),
+		HighestToken: toInt64(s.NewestEntry()),
+		Running:      running,
 	}
 	if w := s.Workloads.Get(group); w != nil {
 		head.Workload = workloadRequest(&w.Workload)
@@ -147,7 +150,7 @@ func workloadRequest(w *model.Workload) *apigen.WorkloadRequest {
 	}
 }
 
-func exportedBody(e state.Exported) apigen.ExportedSubscription {
+func exportedBody(e state.ExportedSubscription) apigen.ExportedSubscription {
 	out := apigen.ExportedSubscription{
 		Subscription: e.Subscription, Member: &e.IsMember, Config: configBody(e.Config),
 		CheckpointJSON: orNull(e.Checkpoint.Value), SteppedAt: timeOrNull(e.Checkpoint.SteppedAt),

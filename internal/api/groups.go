@@ -17,7 +17,7 @@ func (h *handlers) ListGroupSubscriptions(
 ) (apigen.ListGroupSubscriptionsResponseObject, error) {
 	list, err := h.reader.AnyPlacements(r.Group, page(r.Params.Limit, r.Params.Cursor))
 	return apigen.ListGroupSubscriptions200JSONResponse{
-		Items: each(list.Items, placement), NextCursor: orNull(list.NextCursor), Total: list.Total,
+		Items: mapSlice(list.Items, placement), NextCursor: orNull(list.NextCursor), Total: list.Total,
 	}, err
 }
 
@@ -26,6 +26,6 @@ func (h *handlers) GetGroupSubscription(
 ) (apigen.GetGroupSubscriptionResponseObject, error) {
 	p, runs, err := h.reader.AnyPlacement(model.SubscriptionKey{Group: r.Group, Subscription: r.Name})
 	out := placement(p)
-	out.Runs = new(each(runs, runBody))
+	out.Runs = new(mapSlice(runs, runBody))
 	return apigen.GetGroupSubscription200JSONResponse(out), err
 }

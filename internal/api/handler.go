@@ -29,21 +29,21 @@ const contentPolicy = "default-src 'none'; script-src 'self'; style-src 'self'; 
 
 // API serves the HTTP API.
 type API struct {
-	opts       Options
-	service    *coordinator.Coordinator
-	reader     *query.Reader
-	log        *slog.Logger
-	kinds      []kind
-	rules      map[string]*contract.Call
-	byInstance map[string]bool
-	queryNames map[string]bool
-	bodies     *bodies
-	streams    *streams
-	polls      *streams
-	router     *echo.Echo
-	origins    *http.CrossOriginProtection
-	jsonType   []string
-	spec       []byte
+	opts             Options
+	service          *coordinator.Coordinator
+	reader           *query.Reader
+	log              *slog.Logger
+	errorMappings    []errorMapping
+	rules            map[string]*contract.Call
+	limitedPerWorker map[string]bool
+	queryNames       map[string]bool
+	bodies           *bodyReader
+	streams          *streamTracker
+	polls            *streamTracker
+	router           *echo.Echo
+	origins          *http.CrossOriginProtection
+	jsonType         []string
+	spec             []byte
 }
 
 // New returns an API with all its routes.
@@ -51,20 +51,20 @@ func New(opts Options) *API {
 	opts = opts.withDefaults()
 	a := &API{
 		opts: opts, service: opts.Service, reader: opts.Service.Reader(),
-		log:      opts.Logger.With("component", "api"),
-		kinds:    kinds(),
-		rules:    opts.Calls,
-		jsonType: []string{"application/json"},
-		bodies:   newBodies(opts.MaxBody, opts.MaxBatchBody),
-		streams:  newStreams(opts.MaxStreams, errTooManyStreams, opts.Term),
-		polls:    newStreams(opts.MaxPolls, errTooManyPolls, opts.Term),
-		origins:  http.NewCrossOriginProtection(),
-		spec:     servedSpec(opts.Spec.Text, opts.BasePath),
+		log:           opts.Logger.With("component", "api"),
+		errorMappings: errorMappings(),
+		rules:         opts.Calls,
+		jsonType:      []string{"application/json"},
+		bodies:        newBodyReader(opts.MaxBody, opts.MaxBatchBody),
+		streams:       newStreamTracker(opts.MaxStreams, errTooManyStreams, opts.Term),
+		polls:         newStreamTracker(opts.MaxPolls, errTooManyPolls, opts.Term),
+		origins:       http.NewCrossOriginProtection(),
+		spec:          servedSpec(opts.Spec.Text, opts.BasePath),
 	}
-	a.byInstance = routesByInstance(opts.Calls)
+	a.limitedPerWorker = routesLimitedPerWorker(opts.Calls)
 	a.queryNames = queryNames(opts.Spec)
-	a.bodies.vocabularies = vocabulariesOf(opts.Calls)
-	a.bodies.noteRefusal = a.noteRefusal
+	a.bodies.knownNames = knownNamesByRoute(opts.Calls)
+	a.bodies.recordInvalid = a.recordInvalidMessage
 	a.router = a.newRouter()
 	return a
 }
@@ -76,7 +76,11 @@ func (a *API) newRouter() *echo.Echo {
 	e.Binder = a.bodies
 	e.HTTPErrorHandler = a.handleError
 	apigen.RegisterHandlers(e, &routes{
-		ServerInterface: apigen.NewStrictHandler(&handlers{API: a}, []apigen.StrictMiddlewareFunc{a.call}), api: a,
+		ServerInterface: apigen.NewStrictHandler(
+			&handlers{API: a},
+			[]apigen.StrictMiddlewareFunc{a.applyContract},
+		),
+		api: a,
 	})
 	return e
 }
@@ -100,7 +104,7 @@ func (a *API) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		start := a.opts.Now()
 		defer func() { a.opts.Observe(r.Method, rec.route, rec.status, a.opts.Now().Sub(start)) }()
 	}
-	if a.traced(r) {
+	if a.shouldTrace(r) {
 		var span trace.Span
 		r, span = a.startSpan(r)
 		defer endSpan(span, r.Method, &rec)
@@ -146,7 +150,7 @@ func (a *API) serveOther(w *recorder, r *http.Request) {
 		http.Redirect(w, r, a.opts.BasePath+"/docs", http.StatusFound)
 		return
 	}
-	if missesAPI(r) {
+	if looksLikeAPIRequest(r) {
 		a.send(w, r, a.noSuchPath(r), echo.ErrNotFound)
 		return
 	}
@@ -180,7 +184,7 @@ func (a *API) route(w *recorder, r *http.Request) {
 		w.WriteHeader(http.StatusNoContent)
 		return
 	}
-	names := a.bodies.vocabularies[r.Method+c.Path()]
+	names := a.bodies.knownNames[r.Method+c.Path()]
 	if name, detail := names.checkQuery(w.Header(), r.URL.RawQuery); name != "" {
 		a.send(w, r, newErrorResponse("bad-parameter", fmt.Sprintf("The parameter %s %s", name, detail)),
 			model.ErrInvalid)
@@ -233,7 +237,7 @@ func (a *API) handleError(err error, c echo.Context) {
 		a.logFailure(c.Request(), err, c.Response().Status)
 		return
 	}
-	err = a.limitRefused(c.Request(), c.Path(), err)
+	err = a.limitFailedCall(c.Request(), c.Path(), err)
 	out := a.responseFor(err)
 	if errors.Is(err, echo.ErrNotFound) {
 		out = a.noSuchPath(c.Request())
@@ -255,7 +259,7 @@ func allowHeader(methods string) string {
 
 func (a *API) refuseCrossSite(w http.ResponseWriter, r *http.Request, cause error) {
 	detail := "The request comes from another origin."
-	if r.Header.Get("Sec-Fetch-Site") == "" { // over plain HTTP the Host header decides
+	if r.Header.Get("Sec-Fetch-Site") == "" { // browsers omit this header over plain HTTP, so the Host header was used
 		detail += " Behind a proxy, forward the Host header (nginx: proxy_set_header Host $http_host)," +
 			" or set X-Forwarded-Host and --trusted-proxies."
 	}
@@ -271,7 +275,7 @@ func (a *API) send(w http.ResponseWriter, r *http.Request, out errorResponse, ca
 	if errors.Is(cause, model.ErrNotLeading) {
 		cluster.MarkNotExecuted(w)
 	}
-	if errors.Is(cause, model.ErrLimit) { // an idle connection takes nearly as much memory as a worker
+	if errors.Is(cause, model.ErrLimit) { // close the connection, which takes nearly as much memory as a worker
 		w.Header().Set("Connection", "close")
 	}
 	if _, sent := auth.FromHeader(r.Header.Get("Authorization")); sent && out.challenge != "" {

@@ -114,7 +114,7 @@ func startWith(t *testing.T, with setup) *harness {
 		}, slog.New(slog.DiscardHandler))
 	options := coordinator.Options{
 		Store: h.store, StoreKind: "bbolt", Elector: elector, StoreTimeout: time.Minute,
-		Rules:  rules.Rules{Config: model.DefaultConfig(), Sending: webhook.Options{}.Sending()},
+		Rules:  rules.Rules{Config: model.DefaultConfig(), Sending: webhook.Options{}.NotifySettings()},
 		Limits: model.DefaultLimits(),
 		Parts:  func() []model.PartHealth { return []model.PartHealth{bus.Health(), elector.Health()} },
 	}

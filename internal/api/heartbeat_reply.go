@@ -16,7 +16,7 @@ import (
 // appendHeartbeatReply is equivalent to json.Marshal(heartbeatReply(reply)), but several times as fast for the usual
 // reply.
 func appendHeartbeatReply(dst []byte, reply *coordinator.HeartbeatReply) ([]byte, error) {
-	if !isUsual(reply) {
+	if !canUseFastEncoding(reply) {
 		return appendAnyReply(dst, reply)
 	}
 	dst = append(dst, `{"assignments":[],"claims":[],"directives":[]`...)
@@ -56,7 +56,7 @@ func appendHeartbeatReply(dst []byte, reply *coordinator.HeartbeatReply) ([]byte
 
 // isUsual reports whether a reply can take the fast path: it has no instructions except for its list of subscriptions,
 // and no text that needs escaping.
-func isUsual(reply *coordinator.HeartbeatReply) bool {
+func canUseFastEncoding(reply *coordinator.HeartbeatReply) bool {
 	orders := len(reply.Claims) + len(reply.Assignments) + len(reply.Directives) + len(reply.Lost)
 	if orders > 0 || reply.VersionFailing || reply.Receipts != nil || reply.Typos != nil ||
 		!needsNoEscaping(reply.Leader) {
@@ -81,7 +81,7 @@ func appendAnyReply(dst []byte, reply *coordinator.HeartbeatReply) ([]byte, erro
 }
 
 func appendRevision(dst []byte, revision uint64) []byte {
-	return strconv.AppendInt(append(dst, `,"revision":`...), signed(revision), 10)
+	return strconv.AppendInt(append(dst, `,"revision":`...), toInt64(revision), 10)
 }
 
 func appendList(dst []byte, list *model.ServeList) []byte {
@@ -96,7 +96,7 @@ func appendList(dst []byte, list *model.ServeList) []byte {
 			dst = append(dst, `"checkpoint":{},`...)
 		}
 		dst = append(dst, `"fencing_token":`...)
-		dst = strconv.AppendInt(dst, signed(g.Token), 10)
+		dst = strconv.AppendInt(dst, toInt64(g.Token), 10)
 		dst = appendText(dst, `,"subscription":`, g.Subscription)
 		dst = append(dst, '}')
 	}
@@ -113,7 +113,7 @@ func appendStops(dst []byte, stops []model.Stop) []byte {
 			dst = append(dst, ',')
 		}
 		dst = append(dst, `{"fencing_token":`...)
-		dst = strconv.AppendInt(dst, signed(s.Token), 10)
+		dst = strconv.AppendInt(dst, toInt64(s.Token), 10)
 		dst = appendText(dst, `,"reason":`, string(s.Reason))
 		dst = appendText(dst, `,"subscription":`, s.Subscription)
 		dst = append(dst, '}')
@@ -160,12 +160,12 @@ func heartbeatReply(reply *coordinator.HeartbeatReply) apigen.HeartbeatReply {
 		HeartbeatTimeoutSeconds: reply.HeartbeatTimeout.Seconds(),
 		NextHeartbeatSeconds:    reply.NextHeartbeat.Seconds(),
 		Leader:                  orNull(reply.Leader),
-		Claims:                  each(reply.Claims, claim),
-		Assignments:             each(reply.Assignments, assignment),
-		Directives:              each(reply.Directives, directive),
-		Lost:                    each(reply.Lost, loss),
+		Claims:                  mapSlice(reply.Claims, claim),
+		Assignments:             mapSlice(reply.Assignments, assignment),
+		Directives:              mapSlice(reply.Directives, directive),
+		Lost:                    mapSlice(reply.Lost, loss),
 		Etag:                    orNull(reply.ETag),
-		Revision:                unlessZero(signed(reply.Revision)),
+		Revision:                unlessZero(toInt64(reply.Revision)),
 	}
 	if reply.DisconnectTimeout > 0 {
 		out.DisconnectTimeoutSeconds = new(reply.DisconnectTimeout.Seconds())
@@ -180,42 +180,42 @@ func heartbeatReply(reply *coordinator.HeartbeatReply) apigen.HeartbeatReply {
 		out.VersionFailing = new(true)
 	}
 	if reply.Receipts != nil {
-		out.Saved = new(each(reply.Receipts, receipt))
+		out.Saved = new(mapSlice(reply.Receipts, receipt))
 	}
 	if reply.SaveWait > 0 {
 		out.CheckpointWaitSeconds = new(reply.SaveWait.Seconds())
 	}
 	if list := reply.List; list != nil {
-		out.Serve = new(each(list.Grants, func(g model.Grant) apigen.Grant {
+		out.Serve = new(mapSlice(list.Grants, func(g model.Grant) apigen.Grant {
 			return apigen.Grant{
 				Subscription: g.Subscription,
-				FencingToken: signed(g.Token),
+				FencingToken: toInt64(g.Token),
 				Config:       configBody(g.Config),
 				Checkpoint:   grantedCheckpoint(&g, reply.ListedAt),
-				ExtraStep:    unlessZero(signed(g.ExtraStep)),
+				ExtraStep:    unlessZero(toInt64(g.ExtraStep)),
 			}
 		}))
 		if len(list.Stops) > 0 {
-			out.Stop = new(each(list.Stops, stop))
+			out.Stop = new(mapSlice(list.Stops, stop))
 		}
 		if list.Prepare != nil {
-			out.Prepare = new(each(list.Prepare, func(g model.Grant) apigen.Member {
+			out.Prepare = new(mapSlice(list.Prepare, func(g model.Grant) apigen.Member {
 				return apigen.Member{Subscription: g.Subscription, Config: configBody(g.Config)}
 			}))
 		}
 		out.TakesResults = new(true)
-		out.Revision = new(signed(list.Revision))
+		out.Revision = new(toInt64(list.Revision))
 		out.WhenCutOff = new(apigen.WhenCutOff(model.WhenCutOff(list.StopWhenCutOff)))
 	}
 	return out
 }
 
 func loss(l model.Loss) apigen.Loss {
-	return apigen.Loss{Subscription: l.Subscription, Holder: l.Holder, FencingToken: signed(l.FencingToken)}
+	return apigen.Loss{Subscription: l.Subscription, Holder: l.Holder, FencingToken: toInt64(l.FencingToken)}
 }
 
 func stop(s model.Stop) apigen.Stop {
-	out := apigen.Stop{Subscription: s.Subscription, FencingToken: signed(s.Token), Reason: string(s.Reason)}
+	out := apigen.Stop{Subscription: s.Subscription, FencingToken: toInt64(s.Token), Reason: string(s.Reason)}
 	out.PatienceSeconds = unlessZero(s.Patience.Seconds())
 	if s.Last {
 		out.Last = new(true)
@@ -229,7 +229,7 @@ func grantedCheckpoint(g *model.Grant, now time.Time) *apigen.GrantedCheckpoint 
 		return nil
 	}
 	out := &apigen.GrantedCheckpoint{
-		JSON: orNull(c.Value), Step: grantedStep(g.Schedule, now), Continues: unlessZero(signed(g.Continues)),
+		JSON: orNull(c.Value), Step: grantedStep(g.Schedule, now), Continues: unlessZero(toInt64(g.Continues)),
 	}
 	if !c.SteppedAt.IsZero() {
 		out.StepAgeSeconds = new(max(now.Sub(c.SteppedAt), 0).Seconds())

@@ -41,7 +41,7 @@ func (a *API) serveHeartbeat(w *recorder, r *http.Request, path string) (answere
 		err = a.heartbeat(w, r)
 	}
 	if err != nil {
-		a.sendError(w, r, a.limitRefused(r, w.route, err))
+		a.sendError(w, r, a.limitFailedCall(r, w.route, err))
 	}
 	return true
 }
@@ -56,7 +56,7 @@ func (a *API) heldHeartbeat(w http.ResponseWriter, r *http.Request, seen string)
 	hb.KeepsList = r.Header.Get("Prefer") == "return=minimal"
 	var reply coordinator.HeartbeatReply
 	if err := a.service.HeldHeartbeat(r.Context(), a.opts.Term().Done(), &hb, seen, &reply); err != nil {
-		a.noteRefusal(r.Context(), hb.Key(), model.MessageHeartbeat, err)
+		a.recordInvalidMessage(r.Context(), hb.Key(), model.MessageHeartbeat, err)
 		if seen == "" && r.Context().Err() != nil {
 			cluster.OnCallerClose(r, a.service.CloseBeforeReply(&hb, &reply))
 		}
@@ -74,7 +74,7 @@ func (a *API) heartbeat(w http.ResponseWriter, r *http.Request) error {
 	}
 	reply, err := a.service.Heartbeat(r.Context(), hb)
 	if err != nil {
-		a.noteRefusal(r.Context(), hb.Key(), model.MessageHeartbeat, err)
+		a.recordInvalidMessage(r.Context(), hb.Key(), model.MessageHeartbeat, err)
 		return err
 	}
 	return a.sendHeartbeatReply(w, r, &reply)
@@ -89,7 +89,7 @@ func (a *API) readHeartbeat(w http.ResponseWriter, r *http.Request, operation st
 	err := wire.DecodeHeartbeat(buf.data, hb)
 	addWarnings(w.Header(), hb.Typos)
 	if err != nil {
-		a.noteRefusal(r.Context(), hb.Key(), model.MessageHeartbeat, err)
+		a.recordInvalidMessage(r.Context(), hb.Key(), model.MessageHeartbeat, err)
 		return err
 	}
 	return a.authorizeHeartbeat(r, operation, hb)
@@ -137,7 +137,7 @@ func (a *API) heartbeatBatch(w http.ResponseWriter, r *http.Request) error {
 		case errors.Is(err, model.ErrNotLeading): // the client sends the whole batch to the next leader
 			return err
 		}
-		a.noteRefusal(r.Context(), items[i].hb.Key(), model.MessageHeartbeat, err)
+		a.recordInvalidMessage(r.Context(), items[i].hb.Key(), model.MessageHeartbeat, err)
 		reply.Rejected = append(reply.Rejected, apigen.RejectedHeartbeat{
 			Index: i, Problem: a.responseFor(inBatch(i, err)).problem,
 		})

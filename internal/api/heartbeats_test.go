@@ -42,8 +42,8 @@ func startOnPipes(t *testing.T, store *gatedStore, protocols *http.Protocols) (*
 		server: func(s *httptest.Server) {
 			var callers cluster.Inbounds
 			s.Config.Protocols = protocols
-			s.Config.ConnContext = callers.Accepted
-			s.Config.ConnState = callers.Changed
+			s.Config.ConnContext = callers.ConnContext
+			s.Config.ConnState = callers.ConnState
 		},
 	})
 	conn, err := network.Dial(t.Context(), "", "")

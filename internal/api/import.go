@@ -26,10 +26,10 @@ func (h *handlers) ImportGroup(
 	}
 	for i, b := range wire.Value(r.Body.FormerCheckpoints) {
 		at := "/former_checkpoints/" + strconv.Itoa(i)
-		in.Formers = append(in.Formers, state.Former{
+		in.Formers = append(in.Formers, state.FormerCheckpoint{
 			Checkpoint: model.Checkpoint{Value: model.CheckpointValue(wire.Value(b.CheckpointJSON))},
 			Group:      r.Group, Subscription: b.Subscription, Cause: model.FormerCause(b.Cause),
-			LostAt:  readInstant(&wrong, at+"/lost_at", &b.LostAt),
+			LostAt:  readTime(&wrong, at+"/lost_at", &b.LostAt),
 			Pause:   readPause(&wrong, at, b.PauseReason, b.PausedUntil),
 			Earlier: wire.Value(b.Earlier), PassedOver: wire.Value(b.PassedOver),
 		})
@@ -44,7 +44,7 @@ func (h *handlers) ImportGroup(
 	}, err
 }
 
-func readInstant(wrong *wire.Fields, pointer string, given *time.Time) time.Time {
+func readTime(wrong *wire.Fields, pointer string, given *time.Time) time.Time {
 	t := wire.Value(given).UTC()
 	if given != nil && (t.Year() < 1900 || t.Year() > 2200) { // the indexes count in nanoseconds
 		wrong.Add(pointer, "must be between the years 1900 and 2200")
@@ -56,12 +56,12 @@ func readPause(wrong *wire.Fields, pointer string, reason *string, until *time.T
 	if wire.Value(reason) == "" {
 		return nil
 	}
-	return &state.Pause{Reason: *reason, Until: readInstant(wrong, pointer+"/paused_until", until)}
+	return &state.Pause{Reason: *reason, Until: readTime(wrong, pointer+"/paused_until", until)}
 }
 
-func readExported(wrong *wire.Fields, pointer string, b *apigen.ExportedSubscription) state.Exported {
-	instant := func(key string, given *time.Time) time.Time { return readInstant(wrong, pointer+key, given) }
-	e := state.Exported{IsMember: wire.Value(b.Member)}
+func readExported(wrong *wire.Fields, pointer string, b *apigen.ExportedSubscription) state.ExportedSubscription {
+	instant := func(key string, given *time.Time) time.Time { return readTime(wrong, pointer+key, given) }
+	e := state.ExportedSubscription{IsMember: wire.Value(b.Member)}
 	e.Member = model.Member{Subscription: b.Subscription, Config: readConfig(wrong, pointer+"/config", b.Config)}
 	e.Checkpoint.Value = model.CheckpointValue(wire.Value(b.CheckpointJSON))
 	e.Checkpoint.SteppedAt = instant("/stepped_at", b.SteppedAt)

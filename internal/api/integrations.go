@@ -29,7 +29,7 @@ func nodeEventOf(kind apigen.NodeTerminationKind) (e nodeEvent, known bool) {
 		// AWS gives two minutes' notice, so a later time must come from a wrong clock.
 		return nodeEvent{model.IntentPreemption, 2 * time.Minute, true}, true
 	case apigen.STATECHANGE:
-		return nodeEvent{model.IntentPreemption, 30 * time.Second, false}, true // it is stopping already
+		return nodeEvent{model.IntentPreemption, 30 * time.Second, false}, true // the instance is already stopping
 	case apigen.SCHEDULEDEVENT:
 		return nodeEvent{model.IntentMaintenance, 2 * time.Minute, false}, true
 	case apigen.ASGLIFECYCLE:
@@ -78,7 +78,7 @@ func (h *handlers) PostNodeTermination(
 	}
 	done, err := h.service.DrainNode(ctx, n)
 	return apigen.PostNodeTermination202JSONResponse{
-		Drained: each(done.Drained, drainedPeer), Total: done.Total, More: done.More,
+		Drained: mapSlice(done.Drained, drainedPeer), Total: done.Total, More: done.More,
 	}, err
 }
 

@@ -20,6 +20,6 @@ func (h *handlers) HandOffLeadership(
 
 func leader(l query.Leader) apigen.Leader {
 	return apigen.Leader{
-		Identity: orNull(l.Identity), IsLeader: l.IsLeader, Epoch: signed(l.Epoch), Replica: l.Replica,
+		Identity: orNull(l.Identity), IsLeader: l.IsLeader, Epoch: toInt64(l.Epoch), Replica: l.Replica,
 	}
 }

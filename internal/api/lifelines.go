@@ -18,7 +18,7 @@ type socketKey struct{}
 // OpenLifeline passes the caller's socket address to the handler. An address from a proxy's header has the port 0.
 func (r *routes) OpenLifeline(c echo.Context) error {
 	in := c.Request()
-	socket, _ := netip.ParseAddrPort(in.RemoteAddr) // the zero address equals no caller's
+	socket, _ := netip.ParseAddrPort(in.RemoteAddr) // on error this is the zero address, which matches no caller
 	c.SetRequest(in.WithContext(context.WithValue(in.Context(), socketKey{}, socket)))
 	return r.ServerInterface.OpenLifeline(c)
 }

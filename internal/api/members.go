@@ -60,7 +60,7 @@ func (h *handlers) ListMembers(
 	}
 	list, err := h.reader.Members(r.Group, wire.Value(r.Params.Prefix), page(r.Params.Limit, r.Params.Cursor))
 	return apigen.ListMembers200JSONResponse{
-		Items: each(list.Items, func(m model.Member) apigen.Member {
+		Items: mapSlice(list.Items, func(m model.Member) apigen.Member {
 			return apigen.Member{Subscription: m.Subscription, Config: configBody(m.Config)}
 		}),
 		NextCursor: orNull(list.NextCursor), Total: list.Total,

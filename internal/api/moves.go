@@ -13,7 +13,7 @@ func (h *handlers) MoveSubscription(
 	ctx context.Context, r apigen.MoveSubscriptionRequestObject,
 ) (apigen.MoveSubscriptionResponseObject, error) {
 	to := wire.Value(r.Body).To
-	if to != nil && *to == "" { // such as an unset variable in a script
+	if to != nil && *to == "" { // for example from an unset variable in a script
 		return nil, model.Invalid("/to", "is empty; leave it out to let the service choose")
 	}
 	p, err := h.service.Move(ctx, model.SubscriptionKey{Group: r.Group, Subscription: r.Name}, wire.Value(to))

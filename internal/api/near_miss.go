@@ -27,13 +27,13 @@ import (
 const nearMissKey = "near_miss"
 
 // vocabulary has the keys and query parameters that an operator's call accepts.
-type vocabulary struct {
+type knownNames struct {
 	parameters, keys []string
 	// responseKeys has the keys of the call's response. They are no typos, because a caller may send an edited response
 	// back.
 	responseKeys []string
 	// items has the vocabulary of each key whose value is a list of objects.
-	items map[string]*vocabulary
+	items map[string]*knownNames
 	// closed is true if the body's schema allows no additional properties.
 	closed bool
 	// changes is false for a read.
@@ -43,11 +43,11 @@ type vocabulary struct {
 }
 
 // vocabulariesOf returns the vocabulary of each operator's call, by method and route.
-func vocabulariesOf(calls map[string]*contract.Call) map[string]*vocabulary {
-	all := map[string]*vocabulary{}
+func knownNamesByRoute(calls map[string]*contract.Call) map[string]*knownNames {
+	all := map[string]*knownNames{}
 	for _, call := range calls {
 		if forOperators(call) {
-			all[call.Method+echoRoute(call.Path)] = vocabularyOf(call)
+			all[call.Method+echoRoute(call.Path)] = knownNamesOf(call)
 		}
 	}
 	return all
@@ -58,17 +58,17 @@ func forOperators(call *contract.Call) bool {
 	return !slices.Contains(call.Scopes, auth.Worker) || call.Method == http.MethodGet && len(call.Scopes) > 1
 }
 
-func vocabularyOf(call *contract.Call) *vocabulary {
+func knownNamesOf(call *contract.Call) *knownNames {
 	body := call.Request.JSON()
-	v := &vocabulary{
-		parameters: each(call.Query(), func(p *contract.Parameter) string { return p.Name }),
-		keys:       body.Keys(), responseKeys: call.ResponseKeys(), items: map[string]*vocabulary{},
+	v := &knownNames{
+		parameters: mapSlice(call.Query(), func(p *contract.Parameter) string { return p.Name }),
+		keys:       body.Keys(), responseKeys: call.ResponseKeys(), items: map[string]*knownNames{},
 		changes: call.Method != http.MethodGet, strict: call.Strict, pauses: strings.HasSuffix(call.Path, "/pause"),
 	}
 	v.closed = len(v.keys) > 0 && body.MaxProperties != nil
 	for _, key := range v.keys {
 		if keys := body.Properties[key].Items.Keys(); len(keys) > 0 {
-			v.items[key] = &vocabulary{keys: keys, strict: call.Strict}
+			v.items[key] = &knownNames{keys: keys, strict: call.Strict}
 		}
 	}
 	return v
@@ -76,7 +76,7 @@ func vocabularyOf(call *contract.Call) *vocabulary {
 
 // checkQuery looks for mistyped query parameters. It returns the first one that must fail the request, and adds
 // warnings about the others to the response's header. v is nil for a worker's call.
-func (v *vocabulary) checkQuery(response http.Header, raw string) (name, detail string) {
+func (v *knownNames) checkQuery(response http.Header, raw string) (name, detail string) {
 	if v == nil || raw == "" {
 		return "", ""
 	}
@@ -85,7 +85,7 @@ func (v *vocabulary) checkQuery(response http.Header, raw string) (name, detail 
 }
 
 // checkObject is checkQuery for the keys of a body. It leaves other mistakes to the decoder.
-func (v *vocabulary) checkObject(response http.Header, pointer string, body []byte) error {
+func (v *knownNames) checkObject(response http.Header, pointer string, body []byte) error {
 	var object map[string]jsontext.Value
 	if json.Unmarshal(body, &object, jsontext.AllowDuplicateNames(true)) != nil {
 		return nil //nolint:nilerr // the decoder words it better
@@ -115,14 +115,14 @@ const maxCompared = 100
 const dryRun, pauseDuration = "dry_run", "duration_seconds"
 
 // nearMiss finds a given name that is probably a typo of a known one.
-func (v *vocabulary) nearMiss(response http.Header, given, known []string) (name, detail string) {
+func (v *knownNames) nearMiss(response http.Header, given, known []string) (name, detail string) {
 	for _, name := range given[:min(len(given), maxCompared)] {
 		if slices.Contains(known, name) {
 			continue
 		}
-		meant := spelling.MeantKey(name, given, known)
+		meant := spelling.IntendedKey(name, given, known)
 		switch misplaced := v.misplaced(name); {
-		case meant != "" && (v.strict || v.limits(meant)):
+		case meant != "" && (v.strict || v.restrictsChange(meant)):
 			return name, spelling.NotKnown(meant)
 		case meant != "":
 			addWarning(response, spelling.IgnoredKey(name, meant))
@@ -136,18 +136,18 @@ func (v *vocabulary) nearMiss(response http.Header, given, known []string) (name
 }
 
 // limits reports whether a key or parameter restricts a change, so that ignoring a typo of it would do harm.
-func (v *vocabulary) limits(name string) bool {
+func (v *knownNames) restrictsChange(name string) bool {
 	return name == dryRun || name == pauseDuration && v.pauses
 }
 
 // misplaced describes a name that limits a change, but has no effect where it stands. Otherwise it returns "".
-func (v *vocabulary) misplaced(name string) string {
+func (v *knownNames) misplaced(name string) string {
 	switch meant := spelling.NearMiss(name, []string{dryRun, pauseDuration}); {
 	case meant == pauseDuration && v.pauses:
 		return "is not known here; did you mean " + pauseDuration + " in the body?"
 	case meant == dryRun && slices.Contains(v.parameters, dryRun):
 		return "is not known here; did you mean " + dryRun + " in the URL's query?"
-	case v.changes && spelling.Respelt(name, []string{dryRun}) != "":
+	case v.changes && spelling.SameExceptStyle(name, []string{dryRun}) != "":
 		return "is not known; this call has no dry run"
 	}
 	return ""

@@ -32,7 +32,7 @@ type Options struct {
 	// Limiter limits the rate of requests. By default, there is no general limit.
 	Limiter *ratelimit.Limiter
 	// Refused, if set, is called with one of auth.RefusalReasons for each rejected request.
-	Refused func(reason string)
+	OnRejected func(reason string)
 
 	// Ready reports whether this replica should get traffic, and if not, why. /readyz adds the dependencies that are
 	// unavailable. By default, the replica is always ready.

@@ -46,7 +46,7 @@ func (h *handlers) ListOrphans(
 		return nil, err
 	}
 	out := apigen.ListOrphans200JSONResponse{
-		Items: each(list.Items, orphan), NextCursor: orNull(list.NextCursor), Total: list.Total,
+		Items: mapSlice(list.Items, orphan), NextCursor: orNull(list.NextCursor), Total: list.Total,
 	}
 	if p.Version != nil {
 		out.Version = new(query.VersionOf(list))
@@ -75,7 +75,7 @@ func orphan(o query.Orphan) apigen.Orphan {
 		Group:         o.Group,
 		Subscription:  o.Subscription,
 		InstanceID:    o.InstanceID,
-		Episode:       signed(o.Episode),
+		Episode:       toInt64(o.Episode),
 		Cause:         apigen.OrphanCause(o.Cause),
 		Intent:        orNull(apigen.Intent(o.Intent)),
 		State:         apigen.OrphanState(o.State),

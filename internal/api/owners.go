@@ -35,7 +35,7 @@ func (r ownersResponse) VisitGetOwnersResponse(w http.ResponseWriter) error {
 }
 
 func encodeOwners(o *query.Owners) []byte {
-	body := apigen.Owners{Version: signed(o.Version), Owners: each(o.Owners, func(of query.Owner) apigen.Owner {
+	body := apigen.Owners{Version: toInt64(o.Version), Owners: mapSlice(o.Owners, func(of query.Owner) apigen.Owner {
 		return apigen.Owner{InstanceID: of.InstanceID, Address: orNull(of.Address), Subscriptions: of.Subscriptions}
 	})}
 	text, _ := json.Marshal(body, jsontext.AllowInvalidUTF8(true)) // encoding strings and a number cannot fail

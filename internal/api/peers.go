@@ -28,10 +28,10 @@ func (h *handlers) ListPeers(
 		Flapping: wire.Value(p.Flapping),
 	})
 	out := apigen.ListPeers200JSONResponse{
-		Items: each(list.Items, peer), NextCursor: orNull(list.NextCursor), Total: list.Total,
+		Items: mapSlice(list.Items, peer), NextCursor: orNull(list.NextCursor), Total: list.Total,
 	}
 	if unlisted := h.reader.UnlistedRefusals(auth.TeamOf(ctx), wire.Value(p.Group)); len(unlisted) > 0 {
-		out.UnlistedRefusals = new(each(unlisted, refusedMessage))
+		out.UnlistedRefusals = new(mapSlice(unlisted, refusedMessage))
 	}
 	return out, err
 }
@@ -106,7 +106,7 @@ func peer(p query.Peer) apigen.Peer {
 		Subscriptions:        orEmpty(p.Subscriptions),
 		ClockSkewSeconds:     seconds(p.ClockSkew),
 		Labels:               orEmptyMap(p.Labels),
-		Directives:           each(p.Directives, directive),
+		Directives:           mapSlice(p.Directives, directive),
 	}
 	if hb := p.LastHeartbeat; hb != nil {
 		out.LastHeartbeat = &apigen.HeartbeatMessage{
@@ -123,7 +123,7 @@ func peer(p query.Peer) apigen.Peer {
 	}
 	out.Cordon = cordon(p.Cordon)
 	if p.Refusals != nil {
-		out.Refusals = new(each(p.Refusals, refusedMessage))
+		out.Refusals = new(mapSlice(p.Refusals, refusedMessage))
 	}
 	if p.Shutdown != nil {
 		n := notification(p.Shutdown)

@@ -31,7 +31,7 @@ func (h *handlers) ListPlans(
 	ctx context.Context, request apigen.ListPlansRequestObject,
 ) (apigen.ListPlansResponseObject, error) {
 	plans := h.readerOf(ctx).Plans(wire.Value(request.Params.Group))
-	return apigen.ListPlans200JSONResponse{Items: each(plans, plan), Total: len(plans)}, nil
+	return apigen.ListPlans200JSONResponse{Items: mapSlice(plans, plan), Total: len(plans)}, nil
 }
 
 func (h *handlers) GetPlan(
@@ -53,7 +53,7 @@ func plan(p state.Plan) apigen.Plan {
 		ID:            p.ID,
 		Group:         p.Group,
 		Strategy:      apigen.PlanStrategy(p.Strategy),
-		Choices:       each(p.Choices, planChoice),
+		Choices:       mapSlice(p.Choices, planChoice),
 		Omitted:       p.Omitted,
 		CreatedAt:     responseTime(p.CreatedAt),
 		ExpiresAt:     responseTime(p.ExpiresAt),

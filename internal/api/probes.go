@@ -36,7 +36,7 @@ func (h *handlers) GetReadyz(
 	out := apigen.Readiness{Ready: ready, Reasons: append([]string{}, reasons...)}
 	parts := h.service.Health()
 	caller := auth.From(ctx)
-	if caller.Team().Bound() {
+	if caller.Team().Restricted() {
 		parts = model.WithoutReasons(parts)
 	}
 	for _, p := range parts {
@@ -49,7 +49,7 @@ func (h *handlers) GetReadyz(
 		}
 	}
 	if v := r.Params.Verbose; v != nil && *v != "false" && *v != "0" {
-		shownParts := each(parts, part)
+		shownParts := mapSlice(parts, part)
 		out.Parts = &shownParts
 	}
 	if !ready {

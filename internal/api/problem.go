@@ -45,7 +45,7 @@ func newErrorResponse(slug, detail string) errorResponse {
 
 func (a errorResponse) withErrors(fields []model.FieldError) errorResponse {
 	if len(fields) > 0 {
-		a.problem.Errors = new(each(fields, func(f model.FieldError) apigen.FieldError {
+		a.problem.Errors = new(mapSlice(fields, func(f model.FieldError) apigen.FieldError {
 			return apigen.FieldError{Pointer: f.Pointer, Detail: f.Detail}
 		}))
 	}
@@ -88,15 +88,15 @@ func (a *API) responseFor(err error) errorResponse {
 	case errors.As(err, &handled):
 		return responseForRouterError(handled)
 	}
-	for i := range a.kinds {
-		if errors.Is(err, a.kinds[i].is) {
-			return a.kinds[i].errorResponse(err)
+	for i := range a.errorMappings {
+		if errors.Is(err, a.errorMappings[i].is) {
+			return a.errorMappings[i].errorResponse(err)
 		}
 	}
 	return newErrorResponse("internal", "The cause is in the service's log.")
 }
 
-func (k *kind) errorResponse(err error) errorResponse {
+func (k *errorMapping) errorResponse(err error) errorResponse {
 	detail := k.detail
 	if detail == "" {
 		detail = err.Error()

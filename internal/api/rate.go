@@ -13,15 +13,15 @@ import (
 
 // byInstance reports whether a worker makes a call about itself. The rate limit counts such a call once its body has
 // named the instance, and all others before it reads their bodies.
-func byInstance(call *contract.Call) bool {
+func isLimitedPerWorker(call *contract.Call) bool {
 	return call != nil && call.Method != http.MethodGet && slices.Contains(call.Scopes, auth.Worker)
 }
 
 // routesByInstance returns the methods and routes of the calls for which byInstance is true.
-func routesByInstance(calls map[string]*contract.Call) map[string]bool {
+func routesLimitedPerWorker(calls map[string]*contract.Call) map[string]bool {
 	all := map[string]bool{}
 	for _, call := range calls {
-		all[call.Method+echoRoute(call.Path)] = byInstance(call)
+		all[call.Method+echoRoute(call.Path)] = isLimitedPerWorker(call)
 	}
 	return all
 }
@@ -29,7 +29,7 @@ func routesByInstance(calls map[string]*contract.Call) map[string]bool {
 func echoRoute(path string) string { return strings.NewReplacer("{", ":", "}", "").Replace(path) }
 
 func (a *API) limitCaller(r *http.Request, route string) error {
-	if a.byInstance[r.Method+route] || needsNoToken(r, route) {
+	if a.limitedPerWorker[r.Method+route] || needsNoToken(r, route) {
 		return nil
 	}
 	if limited := a.opts.Limiter.Request(r); limited != nil {
@@ -40,8 +40,8 @@ func (a *API) limitCaller(r *http.Request, route string) error {
 
 // limitRefused counts a worker's invalid call against the caller's rate limit, because it may name no instance to count
 // it against. A conflict, such as a claim that another peer holds, is a normal response and does not count.
-func (a *API) limitRefused(r *http.Request, route string, refusal error) error {
-	if !a.byInstance[r.Method+route] {
+func (a *API) limitFailedCall(r *http.Request, route string, refusal error) error {
+	if !a.limitedPerWorker[r.Method+route] {
 		return refusal
 	}
 	status := a.responseFor(refusal).problem.Status

@@ -27,7 +27,7 @@ func TestLimitCaller_RefusesEveryCallButProbesAndAWorkersOwn(t *testing.T) {
 		path, body := on.call(call.Path)
 		r := h.do(call.Method, path, body)
 		exempt := strings.HasSuffix(call.Path, "z")
-		if byInstance(call) {
+		if isLimitedPerWorker(call) {
 			continue
 		}
 		if assert.Equal(t, exempt, r.status != http.StatusTooManyRequests, name) && !exempt {

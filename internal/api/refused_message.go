@@ -12,9 +12,9 @@ import (
 
 // noteRefusal records why a heartbeat or a shutdown notification was rejected, so that operators can see it. It does so
 // only if the caller may act for that worker.
-func (a *API) noteRefusal(ctx context.Context, sender model.PeerKey, message model.MessageKind, err error) {
+func (a *API) recordInvalidMessage(ctx context.Context, sender model.PeerKey, message model.MessageKind, err error) {
 	sender.Group = cmp.Or(sender.Group, model.DefaultGroup)
-	refusal, invalid := model.RefusalOf(sender, message, err)
+	refusal, invalid := model.AsMessageError(sender, message, err)
 	if !invalid {
 		return
 	}
@@ -22,7 +22,7 @@ func (a *API) noteRefusal(ctx context.Context, sender model.PeerKey, message mod
 	if !a.mayCall(opHeartbeat, p.Scope) || !p.Team().Has(sender.Group) || !p.CoversInstance(sender.InstanceID) {
 		return
 	}
-	a.service.ReceiveRefusal(ctx, refusal)
+	a.service.ReceiveMessageError(ctx, refusal)
 }
 
 func refusedMessage(r *state.RefusedMessage) apigen.RefusedMessage {

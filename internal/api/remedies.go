@@ -86,7 +86,7 @@ func (h *handlers) remedy(
 		m.InBulk = true
 		names, err = h.reader.Names(group)
 	default:
-		names, err = h.service.Choose(group, patterns)
+		names, err = h.service.ExpandNames(group, patterns)
 	}
 	if err != nil {
 		return out, err

@@ -17,8 +17,8 @@ func (h *handlers) GetRollout(
 ) (apigen.GetRolloutResponseObject, error) {
 	report, err := h.reader.JudgeRollout(r.Group, strings.TrimSpace(wire.Value(r.Params.Version)))
 	out := apigen.GetRollout200JSONResponse{
-		Group: r.Group, Verdict: string(releasedVerdict(&report)), LongestGapSeconds: report.LongestGap.Seconds(),
-		Versions: each(report.Versions, rolloutVersion), Counts: workloadCounts(report.Counts),
+		Group: r.Group, Verdict: string(legacyVerdict(&report)), LongestGapSeconds: report.LongestGap.Seconds(),
+		Versions: mapSlice(report.Versions, rolloutVersion), Counts: workloadCounts(report.Counts),
 		WaitingFor: orNull(report.WaitingFor), Uncertain: orNull(report.Uncertain),
 	}
 	if report.Watched {
@@ -46,7 +46,7 @@ func (h *handlers) GetRollout(
 
 // releasedVerdict returns the field "verdict", on which released commands exit. For watched work, it must never be
 // failing, and be complete only when no old worker is left.
-func releasedVerdict(r *query.RolloutReport) model.Verdict {
+func legacyVerdict(r *query.RolloutReport) model.Verdict {
 	if r.Watched && (r.Verdict != model.VerdictComplete || r.OldWorkers > 0) {
 		return model.VerdictProgressing
 	}
@@ -64,7 +64,7 @@ func (h *handlers) ListRollouts(
 	_ context.Context, r apigen.ListRolloutsRequestObject,
 ) (apigen.ListRolloutsResponseObject, error) {
 	records, err := h.reader.Rollouts(r.Group)
-	return apigen.ListRollouts200JSONResponse{Rollouts: each(records, rolloutRecord)}, err
+	return apigen.ListRollouts200JSONResponse{Rollouts: mapSlice(records, rolloutRecord)}, err
 }
 
 func rolloutRecord(r query.RolloutRecord) apigen.RolloutRecord {

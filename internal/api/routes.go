@@ -54,11 +54,11 @@ func (r *routes) GetBackup(c echo.Context) error {
 	}
 	c.Response().Header().Set("Content-Type", "application/gzip")
 	c.Response().Header().Set("Content-Disposition", `attachment; filename="coordsvc.backup"`)
-	return r.api.service.Backup(r.api.audited(c.Request(), opBackup).Context(), c.Response())
+	return r.api.service.Backup(r.api.withAuditInfo(c.Request(), opBackup).Context(), c.Response())
 }
 
 func (r *routes) GetOpenAPI(c echo.Context) error {
-	return r.blob(c, opOpenAPI, "application/yaml", r.api.spec)
+	return r.serveBlob(c, opOpenAPI, "application/yaml", r.api.spec)
 }
 
 func (r *routes) GetDocs(c echo.Context) error {
@@ -71,11 +71,11 @@ func (r *routes) GetDocs(c echo.Context) error {
 }
 
 func (r *routes) GetDocsStyle(c echo.Context) error {
-	return r.blob(c, opDocsStyle, "text/css; charset=utf-8", []byte(docsCSS))
+	return r.serveBlob(c, opDocsStyle, "text/css; charset=utf-8", []byte(docsCSS))
 }
 
 // blob responds with static content, after checking the caller's access.
-func (r *routes) blob(c echo.Context, operation, kind string, content []byte) error {
+func (r *routes) serveBlob(c echo.Context, operation, kind string, content []byte) error {
 	if err := r.api.authorizeRouted(c, operation, nil); err != nil {
 		return err
 	}

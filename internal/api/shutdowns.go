@@ -16,14 +16,14 @@ func (h *handlers) PostShutdown(
 ) (apigen.PostShutdownResponseObject, error) {
 	n, err := shutdownMessage(r.Body, typosOf(ctx))
 	if err != nil {
-		h.noteRefusal(ctx, n.Key(), model.MessageShutdown, err)
+		h.recordInvalidMessage(ctx, n.Key(), model.MessageShutdown, err)
 		return nil, err
 	}
 	n.ReceivedAt = cluster.ReceivedAt(ctx)
 	n.Team = auth.TeamOf(ctx)
 	reply, err := h.service.HandleShutdown(ctx, n)
 	if err != nil {
-		h.noteRefusal(ctx, n.Key(), model.MessageShutdown, err)
+		h.recordInvalidMessage(ctx, n.Key(), model.MessageShutdown, err)
 		return nil, err
 	}
 	out := apigen.PostShutdown202JSONResponse{

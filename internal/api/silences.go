@@ -40,7 +40,7 @@ func (h *handlers) ListSilences(
 	ctx context.Context, _ apigen.ListSilencesRequestObject,
 ) (apigen.ListSilencesResponseObject, error) {
 	list := h.webhooks(ctx).Silences()
-	return apigen.ListSilences200JSONResponse{Items: each(list, h.silence), Total: len(list)}, nil
+	return apigen.ListSilences200JSONResponse{Items: mapSlice(list, h.silence), Total: len(list)}, nil
 }
 
 func (h *handlers) GetSilence(

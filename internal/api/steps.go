@@ -20,9 +20,9 @@ func (h *handlers) PostResults(
 	if err := wrong.Err(); err != nil {
 		return nil, err
 	}
-	done, err := h.service.SaveResults(ctx, who, each(r.Body.Checkpoints, saveOf))
+	done, err := h.service.SaveResults(ctx, who, mapSlice(r.Body.Checkpoints, saveOf))
 	return apigen.PostResults200JSONResponse{
-		Saved: each(done.Receipts, receipt), CheckpointWaitSeconds: unlessZero(done.Wait.Seconds()),
+		Saved: mapSlice(done.Receipts, receipt), CheckpointWaitSeconds: unlessZero(done.Wait.Seconds()),
 		GatherSeconds: unlessZero(done.Gather.Seconds()),
 	}, err
 }

@@ -36,7 +36,7 @@ func (a *API) stream(
 	defer leave()
 	s := &eventStream{
 		api: a, filter: filter, request: r, out: w, control: http.NewResponseController(w), pos: a.reader.Head(),
-		names: query.SubscriptionFilter(filter.Subscription),
+		matchesSubscription: query.SubscriptionFilter(filter.Subscription),
 	}
 	if after != nil {
 		s.pos = *after
@@ -59,10 +59,10 @@ type eventStream struct {
 	api    *API
 	filter query.EventQuery
 	// names reports whether an event matches the filter's Subscription.
-	names   func(event []byte) bool
-	request *http.Request
-	out     http.ResponseWriter
-	control *http.ResponseController
+	matchesSubscription func(event []byte) bool
+	request             *http.Request
+	out                 http.ResponseWriter
+	control             *http.ResponseController
 	// pos is the position up to which the client has seen the journal.
 	pos  query.Position
 	sent time.Time
@@ -72,7 +72,7 @@ type eventStream struct {
 // run sends events until the stream ends. It returns nil if the server or the client has ended it in order.
 func (s *eventStream) run(ctx context.Context) error {
 	fmt.Fprintf(&s.buf, "retry: %d\n", streamRetry.Milliseconds())
-	s.position()
+	s.addPosition()
 	if err := s.flush(); err != nil {
 		return err
 	}
@@ -80,10 +80,10 @@ func (s *eventStream) run(ctx context.Context) error {
 		batch, err := s.wait(ctx)
 		entries := slices.Values(batch)
 		if !s.api.mayStillRead(s.request) {
-			return nil // its token was revoked, or its rights have changed
+			return nil // the client's token was revoked, or its rights have changed
 		}
 		if errors.Is(err, model.ErrGap) {
-			entries = s.gap()
+			entries = s.sendGap()
 			err = nil
 		}
 		// A timeout only means that the next keep-alive is due.
@@ -114,7 +114,7 @@ func (s *eventStream) keepAlive() error {
 			return nil
 		}
 		s.buf.WriteString(":\n")
-		s.position()
+		s.addPosition()
 	}
 	return s.flush()
 }
@@ -128,7 +128,7 @@ func (s *eventStream) wait(ctx context.Context) ([]query.JournalEntry, error) {
 }
 
 // gap tells the client that it has missed events, and returns those that the journal still has.
-func (s *eventStream) gap() iter.Seq[query.JournalEntry] {
+func (s *eventStream) sendGap() iter.Seq[query.JournalEntry] {
 	fmt.Fprintf(&s.buf, "event: gap\ndata: {\"after\":\"%s\"}\n\n", s.pos)
 	left := s.api.reader.AcrossGap(s.pos)
 	s.pos = query.Position{} // it stays zero only if the journal is empty
@@ -138,14 +138,14 @@ func (s *eventStream) gap() iter.Seq[query.JournalEntry] {
 // add appends an event if the client asked for it.
 func (s *eventStream) add(e *query.JournalEntry) {
 	s.pos = e.Position
-	if !s.filter.Matches(e.Event.Type, e.Event.Data.Group, e.Event.Data.InstanceID) || !s.names(e.Raw) {
+	if !s.filter.Matches(e.Event.Type, e.Event.Data.Group, e.Event.Data.InstanceID) || !s.matchesSubscription(e.Raw) {
 		return
 	}
 	fmt.Fprintf(&s.buf, "id: %s\nevent: %s\ndata: %s\n\n", e.Position, e.Event.Type, e.Raw)
 }
 
 // position appends a message without data, which only updates the client's Last-Event-ID.
-func (s *eventStream) position() {
+func (s *eventStream) addPosition() {
 	fmt.Fprintf(&s.buf, "id: %s\n\n", s.pos)
 }
 

@@ -319,7 +319,7 @@ func TestWantsStream_WhoWantsAStream(t *testing.T) {
 func TestStreamsAreRefusedWhenFullOrEnded(t *testing.T) {
 	t.Parallel()
 	term, end := context.WithCancel(t.Context())
-	s := newStreams(1, errTooManyStreams, func() context.Context { return term })
+	s := newStreamTracker(1, errTooManyStreams, func() context.Context { return term })
 	_, leave, err := s.join(t.Context(), "")
 	require.NoError(t, err)
 	_, _, err = s.join(t.Context(), "")

@@ -10,30 +10,36 @@ import (
 )
 
 // streams tracks the open event streams, or the waiting long polls, so that they can be limited, counted and ended.
-type streams struct {
+type streamTracker struct {
 	limit int
 	term  func() context.Context
 	full  error // the error for a request beyond the limit
 
 	mu       sync.Mutex
 	next     uint64
-	open     map[uint64]member
+	open     map[uint64]trackedStream
 	perGroup map[string]int
 	cut      uint64
 }
 
-type member struct {
+type trackedStream struct {
 	group  string
 	cancel context.CancelFunc
 }
 
-func newStreams(limit int, full error, term func() context.Context) *streams {
-	return &streams{limit: limit, full: full, term: term, open: map[uint64]member{}, perGroup: map[string]int{}}
+func newStreamTracker(limit int, full error, term func() context.Context) *streamTracker {
+	return &streamTracker{
+		limit:    limit,
+		full:     full,
+		term:     term,
+		open:     map[uint64]trackedStream{},
+		perGroup: map[string]int{},
+	}
 }
 
 // join registers a stream, and the caller must call leave when it ends. A stream without a group counts against the
 // caller's team.
-func (s *streams) join(ctx context.Context, group string) (_ context.Context, leave func(), err error) {
+func (s *streamTracker) join(ctx context.Context, group string) (_ context.Context, leave func(), err error) {
 	group = cmp.Or(group, auth.TeamOf(ctx).String())
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -48,7 +54,7 @@ func (s *streams) join(ctx context.Context, group string) (_ context.Context, le
 	unwatch := context.AfterFunc(term, cancel)
 	id := s.next
 	s.next++
-	s.open[id] = member{group, cancel}
+	s.open[id] = trackedStream{group, cancel}
 	s.perGroup[group]++
 	return ctx, func() {
 		unwatch()
@@ -60,7 +66,7 @@ func (s *streams) join(ctx context.Context, group string) (_ context.Context, le
 
 // makeRoom ends the newest stream of the group that has most, unless that group would then have fewer than the given
 // one. So one group may use the whole limit, but cannot lock out another.
-func (s *streams) makeRoom(group string) bool {
+func (s *streamTracker) makeRoom(group string) bool {
 	var newest uint64
 	largest := 0
 	for id, m := range s.open {
@@ -76,7 +82,7 @@ func (s *streams) makeRoom(group string) bool {
 	return true
 }
 
-func (s *streams) remove(id uint64) {
+func (s *streamTracker) remove(id uint64) {
 	m, open := s.open[id]
 	if !open {
 		return
@@ -89,13 +95,13 @@ func (s *streams) remove(id uint64) {
 	}
 }
 
-func (s *streams) countCut() {
+func (s *streamTracker) countCut() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.cut++
 }
 
-func (s *streams) counts() (open int, cut uint64) {
+func (s *streamTracker) counts() (open int, cut uint64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return len(s.open), s.cut

@@ -56,9 +56,9 @@ func (a *API) subjectOfElection(request any) (subject, error) {
 	err := errors.New("the body names no candidate")
 	switch body := reflect.ValueOf(request).FieldByName("Body").Interface().(type) {
 	case *apigen.AcquireRequest:
-		t, err = candidate(group, body.Group, name, body.Identity)
+		t, err = parseCandidate(group, body.Group, name, body.Identity)
 	case *apigen.TermRequest:
-		t, err = lease(group, name, body)
+		t, err = parseLease(group, name, body)
 	}
 	return subject{group: a.service.ElectionOf(t).Group, instance: t.Identity, election: name}, err
 }

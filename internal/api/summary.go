@@ -20,12 +20,12 @@ func (h *handlers) GetSummary(
 		Peers:       peerCounts(&s.GroupSummary),
 		OpenOrphans: s.OpenOrphans,
 		OpenClaims:  s.OpenClaims,
-		Groups:      each(s.Groups, groupSummary),
+		Groups:      mapSlice(s.Groups, groupSummary),
 		GraceUntil:  timeOrNull(s.GraceUntil),
 		Leader:      leader(s.Leader),
 		Alarms:      alarms(s.ServiceAlarms),
-		Parts:       each(s.Parts, part),
-		Replicas:    each(s.Replicas, replica),
+		Parts:       mapSlice(s.Parts, part),
+		Replicas:    mapSlice(s.Replicas, replica),
 
 		ReachesNobody:           orNull(s.ReachesNobody),
 		FailingWebhooks:         orNull(h.webhooks(ctx).Failing()),
@@ -40,7 +40,7 @@ func (h *handlers) ListGroups(
 		Group: wire.Value(r.Params.Group), Page: page(r.Params.Limit, r.Params.Cursor),
 	})
 	return apigen.ListGroups200JSONResponse{
-		Items: each(list.Items, groupSummary), NextCursor: orNull(list.NextCursor), Total: list.Total,
+		Items: mapSlice(list.Items, groupSummary), NextCursor: orNull(list.NextCursor), Total: list.Total,
 	}, err
 }
 
@@ -48,7 +48,7 @@ func replica(r model.ReplicaView) apigen.Replica {
 	return apigen.Replica{
 		Identity: r.Identity, URL: orNull(r.URL), Version: orNull(r.Version),
 		StartedAt: responseTime(r.StartedAt), SeenAt: responseTime(r.SeenAt), Leading: r.Leading, Self: r.Self,
-		Parts: each(r.Parts, part),
+		Parts: mapSlice(r.Parts, part),
 	}
 }
 
@@ -71,7 +71,7 @@ func groupHealth(g *health.Group) *apigen.GroupHealth {
 	t := &g.Tally
 	return &apigen.GroupHealth{
 		State: g.Level.String(), Reason: g.Reason, Since: timeOrNull(g.Since), Working: g.Working, Total: g.Total,
-		Alarms: alarms(g.Troubles),
+		Alarms: alarms(g.Problems),
 		Tally: &apigen.Tally{
 			Running: t[state.RowRunning], HandingOver: t[state.RowHandingOver],
 			WithoutWorker: t[state.RowWithoutWorker], Unserved: t[state.RowUnserved],
@@ -80,11 +80,11 @@ func groupHealth(g *health.Group) *apigen.GroupHealth {
 	}
 }
 
-func alarms(open []health.Trouble) *[]apigen.Alarm {
+func alarms(open []health.Problem) *[]apigen.Alarm {
 	if len(open) == 0 {
 		return nil
 	}
-	return new(each(open, func(t health.Trouble) apigen.Alarm {
+	return new(mapSlice(open, func(t health.Problem) apigen.Alarm {
 		return apigen.Alarm{
 			Type: string(t.Event), Count: t.Count, Since: timeOrNull(t.Since), Reason: t.String(),
 			Advice: orNull(t.Advice),

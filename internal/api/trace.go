@@ -18,8 +18,8 @@ import (
 )
 
 // traced reports whether a request gets a span.
-func (a *API) traced(r *http.Request) bool {
-	return a.opts.Tracer != nil && cluster.DeservesSpan(r) && !isProbe(strings.TrimPrefix(r.URL.Path, a.opts.BasePath))
+func (a *API) shouldTrace(r *http.Request) bool {
+	return a.opts.Tracer != nil && cluster.ShouldTrace(r) && !isProbe(strings.TrimPrefix(r.URL.Path, a.opts.BasePath))
 }
 
 func isProbe(path string) bool {

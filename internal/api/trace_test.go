@@ -62,9 +62,13 @@ func TestTraced_ProbesAndStreamsAreNotTraced(t *testing.T) {
 func allocations(t *testing.T, tracer trace.Tracer) float64 {
 	t.Helper()
 	a := &API{
-		opts: Options{Tracer: tracer}.withDefaults(), service: start(t).service, bodies: newBodies(1<<20, 8<<20),
-		jsonType: []string{"application/json"}, kinds: kinds(), origins: http.NewCrossOriginProtection(),
-		rules: calls(t),
+		opts:          Options{Tracer: tracer}.withDefaults(),
+		service:       start(t).service,
+		bodies:        newBodyReader(1<<20, 8<<20),
+		jsonType:      []string{"application/json"},
+		errorMappings: errorMappings(),
+		origins:       http.NewCrossOriginProtection(),
+		rules:         calls(t),
 	}
 	body := strings.NewReader(benchBody)
 	r := httptest.NewRequestWithContext(t.Context(), http.MethodPost, heartbeatPath, io.NopCloser(body))
@@ -82,7 +86,7 @@ func allocations(t *testing.T, tracer trace.Tracer) float64 {
 func TestTraced_TracingThatIsOffAddsNoAllocationToAHeartbeat(t *testing.T) {
 	a := &API{}
 	r := httptest.NewRequestWithContext(t.Context(), http.MethodPost, heartbeatPath, nil)
-	assert.Zero(t, testing.AllocsPerRun(100, func() { a.traced(r) }))
+	assert.Zero(t, testing.AllocsPerRun(100, func() { a.shouldTrace(r) }))
 	off := allocations(t, nil)
 	on := allocations(t, sdktrace.NewTracerProvider(sdktrace.WithSampler(sdktrace.NeverSample())).Tracer("test"))
 	assert.Less(t, off, on, "what is measured is traced")

@@ -32,7 +32,7 @@ func (h *handlers) CreateWebhook(
 		Disabled:    b.Enabled != nil && !*b.Enabled,
 	})
 	return apigen.CreateWebhook201JSONResponse{
-		Body:    h.endpoint(ctx, made),
+		Body:    h.webhookResponse(ctx, made),
 		Headers: apigen.CreateWebhook201ResponseHeaders{Location: h.location("/v1/webhooks", made.ID)},
 	}, err
 }
@@ -41,9 +41,9 @@ func (h *handlers) ListWebhooks(
 	ctx context.Context, r apigen.ListWebhooksRequestObject,
 ) (apigen.ListWebhooksResponseObject, error) {
 	list, err := h.webhooks(ctx).List(page(r.Params.Limit, r.Params.Cursor))
-	show := func(w webhook.Webhook) apigen.Webhook { return h.endpoint(ctx, w) }
+	show := func(w webhook.Webhook) apigen.Webhook { return h.webhookResponse(ctx, w) }
 	return apigen.ListWebhooks200JSONResponse{
-		Items: each(list.Items, show), NextCursor: orNull(list.NextCursor), Total: list.Total,
+		Items: mapSlice(list.Items, show), NextCursor: orNull(list.NextCursor), Total: list.Total,
 	}, err
 }
 
@@ -51,7 +51,7 @@ func (h *handlers) GetWebhook(
 	ctx context.Context, r apigen.GetWebhookRequestObject,
 ) (apigen.GetWebhookResponseObject, error) {
 	w, err := h.webhooks(ctx).Get(r.ID)
-	return apigen.GetWebhook200JSONResponse(h.endpoint(ctx, w)), err
+	return apigen.GetWebhook200JSONResponse(h.webhookResponse(ctx, w)), err
 }
 
 func (h *handlers) UpdateWebhook(
@@ -63,7 +63,7 @@ func (h *handlers) UpdateWebhook(
 		Enabled: b.Enabled, Format: b.Format, RoutingKey: b.RoutingKey, Template: b.Template,
 		RemindEvery: optional(b.RemindEverySeconds, duration), Concurrency: b.Concurrency,
 	})
-	return apigen.UpdateWebhook200JSONResponse(h.endpoint(ctx, w)), err
+	return apigen.UpdateWebhook200JSONResponse(h.webhookResponse(ctx, w)), err
 }
 
 func (h *handlers) DeleteWebhook(
@@ -88,12 +88,12 @@ func (h *handlers) RotateWebhookSecret(
 	b := wire.Value(r.Body)
 	rotation := webhook.RotateSecret{Secret: wire.Value(b.Secret), Overlap: optional(b.OverlapSeconds, duration)}
 	w, err := h.webhooks(ctx).RotateSecret(ctx, r.ID, rotation)
-	return apigen.RotateWebhookSecret200JSONResponse(h.endpoint(ctx, w)), err
+	return apigen.RotateWebhookSecret200JSONResponse(h.webhookResponse(ctx, w)), err
 }
 
-func (h *handlers) administers(ctx context.Context, webhookID string) bool {
+func (h *handlers) mayChangeWebhook(ctx context.Context, webhookID string) bool {
 	p := auth.From(ctx).For(auth.Admin)
-	if p.AddsUp { // it may read more webhooks than it may change
+	if p.AddsUp { // such a principal has several grants, and may read more webhooks than it may change
 		if _, err := h.opts.Webhooks.For(p.Team()).Get(webhookID); err != nil {
 			return false
 		}
@@ -103,8 +103,8 @@ func (h *handlers) administers(ctx context.Context, webhookID string) bool {
 
 // endpoint converts a webhook for a response. Only a caller who may change the URL sees its user and query, because
 // those often hold keys.
-func (h *handlers) endpoint(ctx context.Context, w webhook.Webhook) apigen.Webhook {
-	if h.administers(ctx, w.ID) {
+func (h *handlers) webhookResponse(ctx context.Context, w webhook.Webhook) apigen.Webhook {
+	if h.mayChangeWebhook(ctx, w.ID) {
 		w.URL = w.AdminURL
 	} else {
 		w.Template = ""

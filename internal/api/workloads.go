@@ -47,7 +47,7 @@ func (h *handlers) PutWorkload(
 	out := workload(&change.Workload)
 	out.Changes = &apigen.WorkloadChanges{
 		Added: orEmpty(change.Added), Removed: orEmpty(change.Removed),
-		Moves: each(change.Moves, func(m query.Move) apigen.Move {
+		Moves: mapSlice(change.Moves, func(m query.Move) apigen.Move {
 			return apigen.Move{Subscription: m.Subscription, From: orNull(m.From), To: orNull(m.To)}
 		}),
 	}
@@ -76,7 +76,7 @@ func (h *handlers) ListPlacements(
 	list, err := h.reader.Placements(r.Group, page(r.Params.Limit, r.Params.Cursor),
 		enums[state.Condition](r.Params.Condition)...)
 	return apigen.ListPlacements200JSONResponse{
-		Items: each(list.Items, placement), NextCursor: orNull(list.NextCursor), Total: list.Total,
+		Items: mapSlice(list.Items, placement), NextCursor: orNull(list.NextCursor), Total: list.Total,
 	}, err
 }
 
@@ -86,7 +86,7 @@ func (h *handlers) GetPlacement(
 	k := model.SubscriptionKey{Group: r.Group, Subscription: r.Name}
 	p, err := h.reader.Placement(k)
 	out := placement(p)
-	out.Runs = new(each(h.reader.Runs(k), runBody))
+	out.Runs = new(mapSlice(h.reader.Runs(k), runBody))
 	return apigen.GetPlacement200JSONResponse(out), err
 }
 
@@ -120,7 +120,7 @@ func workloadCounts(c query.Counts) apigen.WorkloadCounts {
 func placement(p query.Placement) apigen.Placement {
 	out := apigen.Placement{
 		Group: p.Group, Subscription: p.Subscription, Condition: apigen.PlacementCondition(p.Condition()),
-		Phase: string(p.Phase), Since: responseTime(p.Since), Owner: orNull(p.Owner.ID), FencingToken: signed(p.Token),
+		Phase: string(p.Phase), Since: responseTime(p.Since), Owner: orNull(p.Owner.ID), FencingToken: toInt64(p.Token),
 		NextOwner: orNull(p.Next), ServedBy: orEmpty(p.ServedBy), MissingSince: timeOrNull(p.DownSince),
 		State: new(string(p.Status.State)), StateSince: timeOrNull(p.Status.Since), Cause: orNull(p.Status.Cause),
 		Reason: orNull(p.Status.Obstacle), Stalled: p.Status.State == health.Stalled,
@@ -158,7 +158,7 @@ func placement(p query.Placement) apigen.Placement {
 
 func runBody(r query.Run) apigen.Run {
 	return apigen.Run{
-		InstanceID: r.ID, Version: orNull(r.Version), FencingToken: signed(r.GivenToken()),
+		InstanceID: r.ID, Version: orNull(r.Version), FencingToken: toInt64(r.GivenToken()),
 		GrantedAt: responseTime(r.GrantedAt), ReadyAt: timeOrNull(r.ReadyAt), EndedAt: timeOrNull(r.EndedAt),
 		End: orNull(string(r.End)), Detail: orNull(r.Detail), LogsURL: orNull(r.LogsURL),
 	}

@@ -49,7 +49,7 @@ func replicaURL(
 		var self struct{ Member struct{ Addr net.IP } }
 		if _, err := client.Raw().Query("/v1/agent/self", &self, (&api.QueryOptions{}).WithContext(ctx)); err != nil {
 			log.Warn("cannot read the Consul agent's advertised address; set --replica-url", "error", err)
-			return scheme + "://" + reachable(listen)
+			return scheme + "://" + dialableAddress(listen)
 		}
 		ip = &self.Member.Addr
 	}
@@ -57,7 +57,7 @@ func replicaURL(
 }
 
 // replicaURLBy is engines.replicaURL for a store that knows only the address from which it is reached.
-func (o *Options) replicaURLBy(listen net.Addr, local func() net.IP) func(context.Context) string {
+func (o *Options) replicaURLFunc(listen net.Addr, local func() net.IP) func(context.Context) string {
 	return func(context.Context) string {
 		return cmp.Or(bracketed(o.ReplicaURL), o.scheme()+"://"+resolveWildcard(listen, local()))
 	}
@@ -71,7 +71,7 @@ func resolveWildcard(listen net.Addr, local net.IP) string {
 		return listen.String()
 	}
 	candidates := []net.IP{local}
-	own, _ := net.InterfaceAddrs() // without any, loopback is all there is
+	own, _ := net.InterfaceAddrs() // on error, fall back to loopback
 	for _, address := range own {
 		if network, is := address.(*net.IPNet); is {
 			candidates = append(candidates, network.IP)
@@ -80,7 +80,7 @@ func resolveWildcard(listen net.Addr, local net.IP) string {
 	if i := slices.IndexFunc(candidates, net.IP.IsGlobalUnicast); i >= 0 {
 		return (&net.TCPAddr{IP: candidates[i], Port: at.Port}).String()
 	}
-	return reachable(listen)
+	return dialableAddress(listen)
 }
 
 // bracketed puts brackets around a bare IPv6 host in HOST:PORT or SCHEME://HOST:PORT. Kubernetes substitutes a pod's

@@ -335,7 +335,7 @@ func TestRun_BadOptionsStopTheStart(t *testing.T) {
 	o.HeartbeatTimeout = 0
 	var invalid *app.InvalidOptionsError
 	require.ErrorAs(t, app.Run(t.Context(), o), &invalid)
-	assert.Equal(t, "heartbeat-timeout", invalid.Faults[0].Setting)
+	assert.Equal(t, "heartbeat-timeout", invalid.Errors[0].Setting)
 }
 
 // statusOfStream asks for a stream and answers only the status.

@@ -20,7 +20,7 @@ import (
 
 // bus merges the settings --bus-* and --amqp-*.
 func (o *Options) bus() BusOptions {
-	inFile, _ := o.Bus.readURL() // the validation reports it
+	inFile, _ := o.Bus.readURL() // validation reports this error
 	merged := BusOptions{
 		URL: endpoint.WithPassword(cmp.Or(o.Bus.URL, o.AMQP.URL, inFile), o.Bus.Password), Prefix: o.Bus.Prefix,
 		Bindings:          slices.Concat(o.Bus.Bindings, o.AMQP.Bindings),
@@ -42,7 +42,7 @@ func (o *BusOptions) readURL() (string, error) {
 	if o.URLFile == "" {
 		return "", nil
 	}
-	text, err := readRepeatable(o.URLFile)
+	text, err := readRereadableSecret(o.URLFile)
 	return endpoint.WithPassword(text, o.Password), err
 }
 
@@ -60,7 +60,7 @@ func newBus(o *Options, tracer trace.Tracer, admit bus.Admit, log *slog.Logger) 
 		RetryMax: min(5*time.Second, max(100*time.Millisecond, shortest/4)),
 	}
 	if o.Bus.URLFile != "" {
-		options.NewestURL = endpoint.Follow(options.URL, o.Bus.readURL, log.With("component", "bus"))
+		options.NewestURL = endpoint.ReloadingURL(options.URL, o.Bus.readURL, log.With("component", "bus"))
 	}
 	scheme, _, _ := strings.Cut(strings.ToLower(options.URL), "://")
 	switch broker, _, _ := strings.Cut(scheme, "+"); broker {
@@ -78,19 +78,19 @@ func newBus(o *Options, tracer trace.Tracer, admit bus.Admit, log *slog.Logger) 
 }
 
 func (v *validator) bus(o *Options) {
-	before := len(v.faults)
+	before := len(v.problems)
 	if o.Bus.URL != "" && o.AMQP.URL != "" && o.Bus.URL != o.AMQP.URL {
-		v.fault("bus-url", "and amqp-url are both set, but the service uses one bus")
+		v.addError("bus-url", "and amqp-url are both set, but the service uses one bus")
 	}
 	if _, err := o.Bus.readURL(); err != nil {
-		v.fault("bus-url-file", "%v", err)
+		v.addError("bus-url-file", "%v", err)
 	} else if o.Bus.URLFile != "" && o.Bus.URL+o.AMQP.URL != "" {
-		v.fault("bus-url-file", "contradicts bus-url and amqp-url: set one of them")
+		v.addError("bus-url-file", "contradicts bus-url and amqp-url: set one of them")
 	}
 	v.busSettings(&o.Bus, o.bus().Prefix, "bus", "bus-prefix")
 	v.busSettings(&o.AMQP, o.bus().Prefix, "amqp", "amqp-exchange")
 	v.senders(o)
-	if o.bus().URL == "" || len(v.faults) > before {
+	if o.bus().URL == "" || len(v.problems) > before {
 		return
 	}
 	// Use the defaults for the other settings, whose errors are reported separately.
@@ -104,7 +104,7 @@ func (v *validator) bus(o *Options) {
 		setting = "amqp-url"
 	}
 	if _, err := newBus(&others, nil, nil, slog.New(slog.DiscardHandler)); err != nil {
-		v.fault(setting, "%v", err)
+		v.addError(setting, "%v", err)
 	}
 }
 
@@ -113,21 +113,21 @@ func (v *validator) senders(o *Options) {
 	switch {
 	case !o.AMQPRequireUserID:
 	case !strings.HasPrefix(strings.ToLower(strings.TrimSpace(o.bus().URL)), "amqp"):
-		v.fault(setting, "needs RabbitMQ as the bus-url; no other broker names a message's sender")
+		v.addError(setting, "needs RabbitMQ as the bus-url; no other broker names a message's sender")
 	case o.AuthFile == "":
-		v.fault(setting, "needs auth-file, with a token for each RabbitMQ user under that user's name")
+		v.addError(setting, "needs auth-file, with a token for each RabbitMQ user under that user's name")
 	}
 }
 
 // busSettings validates the settings --bus-* or --amqp-*, as family says. prefix is the effective topic prefix.
 func (v *validator) busSettings(o *BusOptions, prefix, family, prefixSetting string) {
 	if o.Prefix == "" || len(o.Prefix) > 127 {
-		v.fault(prefixSetting, "must be 1 to 127 bytes")
+		v.addError(prefixSetting, "must be 1 to 127 bytes")
 	}
 	if err := bus.CheckBindings(o.Bindings, prefix); err != nil {
-		v.fault(family+"-bind", "%v", err)
+		v.addError(family+"-bind", "%v", err)
 	}
 	if (o.TLS.CertFile == "") != (o.TLS.KeyFile == "") {
-		v.fault(family+"-cert-file", "a client certificate needs both %s-cert-file and %[1]s-key-file", family)
+		v.addError(family+"-cert-file", "a client certificate needs both %s-cert-file and %[1]s-key-file", family)
 	}
 }

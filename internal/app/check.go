@@ -17,7 +17,7 @@ type Release = state.Release
 func Releases() []Release { return state.Releases() }
 
 // Lack is a feature that the store uses, and that an older release does not have.
-type Lack struct {
+type UnsupportedFeature struct {
 	state.Feature
 
 	// Records counts the records that use it, and Examples names the first few. Encrypted records are in neither.
@@ -26,13 +26,13 @@ type Lack struct {
 }
 
 // CheckBackup lists what a release would refuse or lose of a backup's data.
-func CheckBackup(ctx context.Context, b *ledger.Backup, release state.Release) ([]Lack, error) {
-	return lacksIn(ctx, ledger.Term{Store: b}, b.Store, release)
+func CheckBackup(ctx context.Context, b *ledger.Backup, release state.Release) ([]UnsupportedFeature, error) {
+	return unsupportedIn(ctx, ledger.CopySide{Store: b}, b.Store, release)
 }
 
 // CheckStore is CheckBackup for the store of a stopped service.
-func CheckStore(ctx context.Context, o Options, release state.Release) ([]Lack, error) {
-	from := o.only(o.store())
+func CheckStore(ctx context.Context, o Options, release state.Release) ([]UnsupportedFeature, error) {
+	from := o.withOnlyStore(o.store())
 	if err := from.checkDataDir(); err != nil {
 		return nil, err
 	}
@@ -44,10 +44,12 @@ func CheckStore(ctx context.Context, o Options, release state.Release) ([]Lack, 
 	if source.Keys, err = o.keys(); err != nil {
 		return nil, err
 	}
-	return lacksIn(ctx, source, from.store(), release)
+	return unsupportedIn(ctx, source, from.store(), release)
 }
 
-func lacksIn(ctx context.Context, source ledger.Term, store string, release state.Release) ([]Lack, error) {
+func unsupportedIn(
+	ctx context.Context, source ledger.CopySide, store string, release state.Release,
+) ([]UnsupportedFeature, error) {
 	records, _, err := source.Store.Load(ctx, source.Session)
 	if err != nil {
 		return nil, fmt.Errorf("read the store: %w", err)
@@ -62,35 +64,35 @@ func lacksIn(ctx context.Context, source ledger.Term, store string, release stat
 	}
 	const examples = 5
 	all := storeFeatures(store)
-	if ledger.Respells(source.Store) {
-		all = append(all, Lack{Feature: state.Feature{
+	if ledger.EscapesKeys(source.Store) {
+		all = append(all, UnsupportedFeature{Feature: state.Feature{
 			Name: "the keys for a Consul that validates them", Since: state.Format6, Effect: "It cannot lead.",
 			Remedy: "Move to another store, or to a new cluster on an older Consul, with `coordsvc store copy`.",
 		}})
 	}
-	for _, u := range s.Uses() {
+	for _, u := range s.FeatureUses() {
 		switch {
 		case u.Name == state.Encryption && (encrypted || u.Records > 0):
-			all = append(all, Lack{Feature: u.Feature})
+			all = append(all, UnsupportedFeature{Feature: u.Feature})
 		case u.Records > 0:
-			all = append(all, Lack{u.Feature, u.Records, u.Examples(examples)})
-		case encrypted && s.Features.Lists(u.Name):
-			all = append(all, Lack{Feature: u.Feature})
+			all = append(all, UnsupportedFeature{u.Feature, u.Records, u.Examples(examples)})
+		case encrypted && s.Features.IsInUse(u.Name):
+			all = append(all, UnsupportedFeature{Feature: u.Feature})
 		}
 	}
 	for _, f := range s.NewerFeatures() {
-		all = append(all, Lack{Feature: f})
+		all = append(all, UnsupportedFeature{Feature: f})
 	}
-	return slices.DeleteFunc(all, func(l Lack) bool { return release.Has(l.Feature) }), nil
+	return slices.DeleteFunc(all, func(l UnsupportedFeature) bool { return release.Has(l.Feature) }), nil
 }
 
 // storeFeatures returns the kind of store as a feature, unless every release has it.
-func storeFeatures(store string) []Lack {
+func storeFeatures(store string) []UnsupportedFeature {
 	since := storeNamed(store).since
 	if since == "" {
-		return []Lack{}
+		return []UnsupportedFeature{}
 	}
-	return []Lack{{Feature: state.Feature{
+	return []UnsupportedFeature{{Feature: state.Feature{
 		Name: "the " + store + " store", Since: since, Effect: "It does not start.",
 		Remedy: "Move to another store with `coordsvc store copy`.",
 	}}}

@@ -13,7 +13,7 @@ import (
 
 // connections knows which of a server's connections has waited longest for a request. A request takes no lock: it only
 // notes the time, and the order is corrected when it is needed. The zero value is ready for use.
-type connections struct {
+type connTracker struct {
 	// byConn maps a net.Conn to its *connection.
 	byConn sync.Map
 
@@ -37,7 +37,7 @@ var processStart = time.Now() //nolint:gochecknoglobals // the zero of a monoton
 func uptime() int64 { return int64(time.Since(processStart)) + 1 }
 
 // add returns how many connections are open with the new one.
-func (s *connections) add(conn net.Conn) (open int) {
+func (s *connTracker) add(conn net.Conn) (open int) {
 	c := &connection{Conn: conn}
 	c.waitingSince.Store(uptime())
 	s.mu.Lock()
@@ -48,21 +48,21 @@ func (s *connections) add(conn net.Conn) (open int) {
 	return s.count
 }
 
-func (s *connections) len() int {
+func (s *connTracker) len() int {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.count
 }
 
 // changed is the server's ConnState.
-func (s *connections) changed(conn net.Conn, state http.ConnState) {
+func (s *connTracker) changed(conn net.Conn, state http.ConnState) {
 	value, _ := s.byConn.Load(conn)
 	c, open := value.(*connection)
 	switch {
 	case !open, state == http.StateNew:
 	case state == http.StateActive:
 		c.waitingSince.Store(0)
-	case state == http.StateHijacked: // a worker can do without its lifeline, however new that is
+	case state == http.StateHijacked: // a lifeline can be closed at any time, because its worker does not depend on it
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		s.queue.Delete(c.key.Swap(0))
@@ -83,7 +83,7 @@ func (s *connections) changed(conn net.Conn, state http.ConnState) {
 }
 
 // closeWaiting closes connections that have waited at least so long, the oldest first, until fewer than limit are open.
-func (s *connections) closeWaiting(limit int, least time.Duration) {
+func (s *connTracker) closeIdle(limit int, least time.Duration) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for s.count >= limit {
@@ -98,7 +98,7 @@ func (s *connections) closeWaiting(limit int, least time.Duration) {
 		}
 		s.remove(c)
 		conn := c.Conn
-		if secure, is := conn.(*tls.Conn); is { // its own Close would write, and could wait
+		if secure, is := conn.(*tls.Conn); is { // tls.Conn.Close would write an alert, which could block
 			conn = secure.NetConn()
 		}
 		_ = conn.Close() // its server goroutine notices, and ends
@@ -106,7 +106,7 @@ func (s *connections) closeWaiting(limit int, least time.Duration) {
 }
 
 // enqueue queues an open connection that waits, unless it is queued already.
-func (s *connections) enqueue(c *connection) {
+func (s *connTracker) enqueue(c *connection) {
 	key := c.waitingSince.Load()
 	if _, open := s.byConn.Load(c.Conn); !open || key == 0 || c.key.Load() != 0 {
 		return
@@ -118,7 +118,7 @@ func (s *connections) enqueue(c *connection) {
 	s.queue.Set(key, c)
 }
 
-func (s *connections) remove(c *connection) {
+func (s *connTracker) remove(c *connection) {
 	if _, open := s.byConn.LoadAndDelete(c.Conn); open {
 		s.count--
 		s.queue.Delete(c.key.Swap(0))

@@ -24,7 +24,7 @@ func (c *closable) Close() error {
 }
 
 func TestCloseWaiting_ClosesTheLongestWaitingFirstAndNoActiveOne(t *testing.T) {
-	var s connections
+	var s connTracker
 	var closed []string
 	conns := map[string]net.Conn{}
 	for _, name := range []string{"used again", "active", "gone", "unused"} {
@@ -35,21 +35,21 @@ func TestCloseWaiting_ClosesTheLongestWaitingFirstAndNoActiveOne(t *testing.T) {
 	s.changed(conns["used again"], http.StateIdle)
 	s.changed(conns["active"], http.StateActive)
 	s.changed(conns["gone"], http.StateClosed)
-	s.closeWaiting(1, time.Hour)
+	s.closeIdle(1, time.Hour)
 	assert.Empty(t, closed)
-	s.closeWaiting(1, 0)
+	s.closeIdle(1, 0)
 	assert.Equal(t, []string{"unused", "used again"}, closed)
 
 	s.changed(conns["unused"], http.StateClosed)
 	s.changed(conns["active"], http.StateIdle)
-	s.closeWaiting(1, 0)
+	s.closeIdle(1, 0)
 	assert.Equal(t, []string{"unused", "used again", "active"}, closed)
 	assert.Zero(t, s.count)
 	assert.Zero(t, s.queue.Len())
 }
 
 func TestAdmission_LifelinesGetOnlySpareFiles(t *testing.T) {
-	a := admission{
+	a := connLimiter{
 		limit: func() int { return 4 }, outOfMemory: func() bool { return false },
 		refused: func() { t.Error("a caller was refused") },
 	}

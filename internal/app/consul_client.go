@@ -50,13 +50,13 @@ func newConsulClient(o *Options, transport *http.Transport) (*api.Client, *api.C
 		config.HttpClient.Transport = roots.Transport(standard)
 	}
 	config.HttpClient.Transport = throttle.Transport{
-		Next:  redial.Transport{Next: config.HttpClient.Transport},
-		Words: "rate limit exceeded", // Consul's leader sends that with 503
+		Next:     redial.Transport{Next: config.HttpClient.Transport},
+		BusyText: "rate limit exceeded", // Consul's leader sends that with 503
 	}
 	if o.Consul.TokenFile == "" {
 		return client, config, nil
 	}
-	token := &consulToken{file: o.Consul.TokenFile, next: config.HttpClient.Transport}
+	token := &tokenFileTransport{file: o.Consul.TokenFile, next: config.HttpClient.Transport}
 	config.HttpClient.Transport = token
 	return client, config, token.read()
 }
@@ -79,14 +79,14 @@ func consulTLS(own api.TLSConfig) (*tls.Config, *certs.Authorities, error) {
 }
 
 // consulToken sends the token of a file. It reads the file again each second, because tokens expire and are rotated.
-type consulToken struct {
+type tokenFileTransport struct {
 	file   string
 	next   http.RoundTripper
 	token  atomic.Pointer[string]
 	readAt atomic.Pointer[time.Time]
 }
 
-func (c *consulToken) read() error {
+func (c *tokenFileTransport) read() error {
 	c.readAt.Store(new(time.Now()))
 	token, err := readSecret(c.file)
 	if err != nil {
@@ -97,7 +97,7 @@ func (c *consulToken) read() error {
 }
 
 // RoundTrip implements http.RoundTripper.
-func (c *consulToken) RoundTrip(r *http.Request) (*http.Response, error) {
+func (c *tokenFileTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	if time.Since(*c.readAt.Load()) >= time.Second {
 		_ = c.read() // while the file is being replaced, the last token stays in use
 	}

@@ -25,7 +25,7 @@ import (
 )
 
 // Copying has the options of CopyStore. From and To name stores, such as StoreEmbedded.
-type Copying struct {
+type CopyOptions struct {
 	From, To string
 	// ToCluster is the target's cluster name. If it is "", the source's is used.
 	ToCluster string
@@ -39,10 +39,10 @@ type Copying struct {
 
 // CopyStore copies a stopped service's data, and returns the number of records. o has the settings of both stores. It
 // holds both elections meanwhile, so no replica leads.
-func CopyStore(ctx context.Context, o Options, c Copying) (int, error) {
+func CopyStore(ctx context.Context, o Options, c CopyOptions) (int, error) {
 	files := &validator{}
-	files.repeatable("store-url-file", o.Store.URLFile)
-	files.repeatable("to-url-file", c.ToURLFile)
+	files.rereadable("store-url-file", o.Store.URLFile)
+	files.rereadable("to-url-file", c.ToURLFile)
 	if err := files.result(); err != nil {
 		return 0, err
 	}
@@ -59,7 +59,7 @@ func CopyStore(ctx context.Context, o Options, c Copying) (int, error) {
 	if err != nil {
 		return 0, err
 	}
-	audit := auditOfStore("store.copy", c.To,
+	audit := storeCommandAudit("store.copy", c.To,
 		map[string]any{"store": c.From, "cluster": from.Cluster}, map[string]any{"store": c.To, "cluster": to.Cluster})
 	n, err := copyInto(ctx, &to, source, c.Replace, keys, audit)
 	if errors.Is(err, ledger.ErrEmpty) {
@@ -69,8 +69,8 @@ func CopyStore(ctx context.Context, o Options, c Copying) (int, error) {
 }
 
 // sides returns the options of the source and of the target.
-func (c Copying) sides(o Options) (from, to Options) {
-	from = o.only(c.From)
+func (c CopyOptions) sides(o Options) (from, to Options) {
+	from = o.withOnlyStore(c.From)
 	if c.ToURLFile != "" {
 		if from.Store.isSet() {
 			o.Store.TLS = endpoint.TLSFiles{}
@@ -80,7 +80,7 @@ func (c Copying) sides(o Options) (from, to Options) {
 		o.Postgres.URL = ""
 		o.Postgres.URLFile = ""
 	}
-	to = o.only(c.To)
+	to = o.withOnlyStore(c.To)
 	to.Store.TLS = cmp.Or(c.ToTLS, o.Store.TLS)
 	to.Cluster = cmp.Or(c.ToCluster, o.Cluster)
 	return from, to
@@ -90,7 +90,7 @@ func (c Copying) sides(o Options) (from, to Options) {
 func (o *Options) Origin() ledger.Origin { return ledger.Origin{Cluster: o.Cluster, Store: o.store()} }
 
 // Restoring has the options of RestoreStore.
-type Restoring struct {
+type RestoreOptions struct {
 	// Replace allows a target that holds data.
 	Replace bool
 	// SkipEncrypted leaves out the records for which the encryption key is missing.
@@ -98,8 +98,10 @@ type Restoring struct {
 }
 
 // RestoreStore writes a backup into the store of a stopped service. It counts the skipped records by their family.
-func RestoreStore(ctx context.Context, o Options, b *ledger.Backup, r Restoring) (skipped map[string]int, _ error) {
-	to := o.only(o.store())
+func RestoreStore(
+	ctx context.Context, o Options, b *ledger.Backup, r RestoreOptions,
+) (skipped map[string]int, _ error) {
+	to := o.withOnlyStore(o.store())
 	if err := to.Validate(); err != nil {
 		return nil, err
 	}
@@ -115,14 +117,14 @@ func RestoreStore(ctx context.Context, o Options, b *ledger.Backup, r Restoring)
 	} else if err != nil {
 		return nil, fmt.Errorf("the backup: %w", err)
 	}
-	audit := auditOfStore("store.restore", to.store(),
+	audit := storeCommandAudit("store.restore", to.store(),
 		map[string]any{"backup_taken_at": nil}, map[string]any{"backup_taken_at": b.TakenAt})
-	_, err = copyInto(ctx, &to, ledger.Term{Store: b}, r.Replace, keys, audit)
+	_, err = copyInto(ctx, &to, ledger.CopySide{Store: b}, r.Replace, keys, audit)
 	return skipped, err
 }
 
 // auditOfStore names the account and the machine of this process, because a command on the store has no token.
-func auditOfStore(action, store string, before, after map[string]any) *state.AuditRecord {
+func storeCommandAudit(action, store string, before, after map[string]any) *state.AuditRecord {
 	origin := auth.ThisProcess()
 	change := model.Change{Kind: "store", Name: store}
 	change.Before, _ = json.Marshal(before) //nolint:errchkjson // texts and times
@@ -134,7 +136,7 @@ func auditOfStore(action, store string, before, after map[string]any) *state.Aud
 }
 
 func copyInto(
-	ctx context.Context, to *Options, source ledger.Term, replace bool, keys seal.Keys, audit *state.AuditRecord,
+	ctx context.Context, to *Options, source ledger.CopySide, replace bool, keys seal.Keys, audit *state.AuditRecord,
 ) (int, error) {
 	target, release, err := holdElection(ctx, to)
 	defer release()
@@ -158,38 +160,38 @@ func (o *Options) keys() (seal.Keys, error) {
 	return keys, nil
 }
 
-func (c Copying) check(from, to *Options) error {
+func (c CopyOptions) check(from, to *Options) error {
 	v := &validator{}
 	for _, side := range []struct{ flag, want, have string }{{"from", c.From, from.store()}, {"to", c.To, to.store()}} {
 		switch kind := storeNamed(side.want); {
 		case side.want == side.have:
 		case kind.name == "":
-			v.fault(side.flag, "%q is not a store; use %s", side.want, StoreNames())
+			v.addError(side.flag, "%q is not a store; use %s", side.want, StoreNames())
 		case kind.needs != "":
-			v.fault(side.flag, "needs %s", kind.needs)
+			v.addError(side.flag, "needs %s", kind.needs)
 		default:
-			v.fault(side.flag, "needs a URL of %s in store-url, store-url-file or to-url-file; a URL begins with %s",
+			v.addError(side.flag, "needs a URL of %s in store-url, store-url-file or to-url-file; a URL begins with %s",
 				side.want, storeSchemes)
 		}
 	}
 	sameCluster := from.Cluster == to.Cluster && c.ToURLFile == ""
-	if len(v.faults) == 0 && c.From == c.To && (c.From == StoreEmbedded || sameCluster) {
-		v.fault("to", "is the same store as the source")
+	if len(v.problems) == 0 && c.From == c.To && (c.From == StoreEmbedded || sameCluster) {
+		v.addError("to", "is the same store as the source")
 	}
 	return v.result()
 }
 
 // validateTarget names the target's own flags, where they have replaced settings.
-func (c Copying) validateTarget(to *Options) error {
+func (c CopyOptions) validateTarget(to *Options) error {
 	own := map[string]string{
 		"store-url-file": c.ToURLFile,
 		"store-ca-file":  c.ToTLS.CAFile, "store-cert-file": c.ToTLS.CertFile, "store-key-file": c.ToTLS.KeyFile,
 	}
 	err := to.Validate()
 	if invalid, is := errors.AsType[*InvalidOptionsError](err); is {
-		for i, fault := range invalid.Faults {
+		for i, fault := range invalid.Errors {
 			if own[fault.Setting] != "" {
-				invalid.Faults[i].Setting = strings.Replace(fault.Setting, "store-", "to-", 1)
+				invalid.Errors[i].Setting = strings.Replace(fault.Setting, "store-", "to-", 1)
 			}
 		}
 	}
@@ -197,7 +199,7 @@ func (c Copying) validateTarget(to *Options) error {
 }
 
 // leased is a store whose followers time the leader's lease.
-type leased interface {
+type leaseReporter interface {
 	HoldersLease(ctx context.Context) time.Duration
 }
 
@@ -207,7 +209,7 @@ const holdElectionTimeout = 5 * time.Second
 
 // holdElection wins a store's election, so that no replica leads during a copy or a restore. It announces no leader, so
 // the replicas wait as they do for one that is still loading.
-func holdElection(ctx context.Context, o *Options) (_ ledger.Term, release func(), err error) {
+func holdElection(ctx context.Context, o *Options) (_ ledger.CopySide, release func(), err error) {
 	won := make(chan string)
 	e := &engines{}
 	e.takeEpoch = func(ctx context.Context, session string) (uint64, error) {
@@ -219,27 +221,27 @@ func holdElection(ctx context.Context, o *Options) (_ ledger.Term, release func(
 		return 0, context.Cause(ctx)
 	}
 	if err := e.openStore(ctx, o, &net.TCPAddr{IP: net.IPv6loopback}, slog.New(slog.DiscardHandler)); err != nil {
-		return ledger.Term{}, func() {}, err
+		return ledger.CopySide{}, func() {}, err
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	var electing sync.WaitGroup
-	electing.Go(func() { _ = e.elector.Run(ctx) }) // without a check it cannot fail
+	electing.Go(func() { _ = e.elector.Run(ctx) }) // Run fails only if a health check is configured
 	release = func() { cancel(); electing.Wait(); _ = e.closeStore() }
 	wait := holdElectionTimeout
-	if store, is := e.ledger.(leased); is { // a lease ends only while a replica watches it
+	if store, is := e.ledger.(leaseReporter); is {
 		wait += store.HoldersLease(ctx)
 	}
 	select {
 	case session := <-won:
-		return ledger.Term{Store: e.ledger, Session: session}, release, nil
+		return ledger.CopySide{Store: e.ledger, Session: session}, release, nil
 	case <-ctx.Done():
-		return ledger.Term{}, release, ctx.Err()
+		return ledger.CopySide{}, release, ctx.Err()
 	case <-time.After(wait):
 	}
 	if leader := e.elector.CurrentLeader(); leader != "" {
-		return ledger.Term{}, release, fmt.Errorf("the replica %q leads; stop all replicas first", leader)
+		return ledger.CopySide{}, release, fmt.Errorf("the replica %q leads; stop all replicas first", leader)
 	}
-	return ledger.Term{}, release, errors.New(cmp.Or(e.elector.Health().Reason, "its election was not won in time"))
+	return ledger.CopySide{}, release, errors.New(cmp.Or(e.elector.Health().Reason, "its election was not won in time"))
 }
 
 // checkDataDir fails if an embedded store that is to be read does not exist. Opening it would create an empty one.

@@ -17,7 +17,7 @@ func TestCopyStore_NamesTheTargetsOwnFlags(t *testing.T) {
 	o.Store.URL = "etcd://127.0.0.1:1"
 	file := filepath.Join(t.TempDir(), "url")
 	require.NoError(t, os.WriteFile(file, []byte("redis://127.0.0.1:1"), 0o600))
-	for want, c := range map[string]app.Copying{
+	for want, c := range map[string]app.CopyOptions{
 		"to-url-file: open absent":              {ToURLFile: "absent"},
 		"to-ca-file: open absent":               {ToURLFile: file, ToTLS: endpoint.TLSFiles{CAFile: "absent"}},
 		"to-url-file: has a scheme without TLS": {ToURLFile: file, ToTLS: endpoint.TLSFiles{CAFile: file}},

@@ -81,7 +81,7 @@ func (e *engines) openEmbedded(ctx context.Context, o *Options, listen net.Addr,
 	if err != nil {
 		return fmt.Errorf("open the store: %w", err)
 	}
-	e.elector = cluster.NewStandalone(o.Identity, o.scheme()+"://"+reachable(listen), e.epoch, log)
+	e.elector = cluster.NewStandalone(o.Identity, o.scheme()+"://"+dialableAddress(listen), e.epoch, log)
 	e.ledger = store
 	e.storeKind = "bbolt"
 	e.closeStore = store.Close

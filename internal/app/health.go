@@ -16,11 +16,11 @@ func (p *parts) health() []model.PartHealth {
 		bus.Ready = true
 		bus.Reason = ""
 	}
-	if problem := p.elector.Address().Foreign(p.options.Installation); problem != "" {
+	if problem := p.elector.Address().ForeignInstallation(p.options.Installation); problem != "" {
 		elector.Ready = false
 		elector.Reason = problem
 	}
-	if p.replica.HasTwin() {
+	if p.replica.HasDuplicate() {
 		elector.Ready = false
 		elector.Reason = fmt.Sprintf(
 			"another process runs under the identity %q: give each installation its own --cluster, and each replica its own --identity",

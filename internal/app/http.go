@@ -74,7 +74,7 @@ func behindProxies(next http.Handler, trusted []netip.Prefix) http.Handler {
 	}
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if !cluster.IsForwarded(r) && fromProxy(r.RemoteAddr, trusted) {
-			r = forwarded(r, trusted)
+			r = clientRequest(r, trusted)
 		}
 		next.ServeHTTP(w, r)
 	})
@@ -96,7 +96,7 @@ func within(addr netip.Addr, prefixes []netip.Prefix) bool {
 }
 
 // forwarded returns the request as the client sent it to the first trusted proxy.
-func forwarded(r *http.Request, trusted []netip.Prefix) *http.Request {
+func clientRequest(r *http.Request, trusted []netip.Prefix) *http.Request {
 	out := r.Clone(r.Context())
 	hops := strings.Split(strings.Join(r.Header.Values("X-Forwarded-For"), ","), ",")
 	// The client is the last hop that is no trusted proxy. That client may have forged the earlier hops.
@@ -111,7 +111,7 @@ func forwarded(r *http.Request, trusted []netip.Prefix) *http.Request {
 		}
 	}
 	if r.Header.Get("X-Forwarded-Proto") == "https" {
-		out.URL.Scheme = "https" // where a request says nothing; see auth.OverTLS
+		out.URL.Scheme = "https" // assumed when the proxy sends no scheme; see auth.OverTLS
 	}
 	if host := r.Header.Get("X-Forwarded-Host"); host != "" && !strings.ContainsAny(host, ",/ ") {
 		out.Host = host

@@ -26,7 +26,7 @@ func (e *engines) openKubernetes(_ context.Context, o *Options, listen net.Addr,
 	e.ledger = store
 	e.storeKind = StoreKubernetes
 	e.closeStore = store.Close
-	e.replicaURL = o.replicaURLBy(listen, api.LocalIP)
+	e.replicaURL = o.replicaURLFunc(listen, api.LocalIP)
 	e.elector = store.Elector(e.electorOptions(o, log))
 	return nil
 }
@@ -49,28 +49,28 @@ func (v *validator) kubernetes(all *Options) {
 	v.link("kubernetes-url", bracketed(o.URL), "https://kubernetes.default.svc")
 	v.between("kubernetes-lease", o.Lease, time.Second, time.Minute)
 	if o.Lease%time.Second != 0 {
-		v.fault("kubernetes-lease", "%s is not a whole number of seconds", o.Lease)
+		v.addError("kubernetes-lease", "%s is not a whole number of seconds", o.Lease)
 	}
 	if o.URL == "" {
-		v.fault("kubernetes-url", "must name the API server")
+		v.addError("kubernetes-url", "must name the API server")
 	}
 	if o.Audience == "" {
-		v.fault("kubernetes-audience", "must name the audience of the workers' tokens")
+		v.addError("kubernetes-audience", "must name the audience of the workers' tokens")
 	}
 	namespace, name, _ := strings.Cut(o.AdminSecret, "/")
 	isName := kubernetes.ValidNamespace(namespace) && kubernetes.ValidCluster(name)
 	if o.AdminSecret != "" && (!isName || all.AuthFile == "") {
-		v.fault("kubernetes-admin-secret", "must be NAMESPACE/NAME of a Secret, and needs auth-file")
+		v.addError("kubernetes-admin-secret", "must be NAMESPACE/NAME of a Secret, and needs auth-file")
 	}
 	switch {
 	case o.Namespace == "":
 	case all.store() != StoreKubernetes:
-		v.fault("kubernetes-namespace",
+		v.addError("kubernetes-namespace",
 			"contradicts the settings of %s: a cluster has one store. `coordsvc store copy` moves it", all.store())
 	case !kubernetes.ValidNamespace(o.Namespace):
-		v.fault("kubernetes-namespace", "%q is not a namespace; use lower-case letters, digits and -", o.Namespace)
+		v.addError("kubernetes-namespace", "%q is not a namespace; use lower-case letters, digits and -", o.Namespace)
 	case !kubernetes.ValidCluster(all.Cluster):
-		v.fault("cluster", "%q cannot be a part of a Secret's name; use up to 200 lower-case letters, digits, - and .",
+		v.addError("cluster", "%q cannot be a part of a Secret's name; use up to 200 lower-case letters, digits, - and .",
 			all.Cluster)
 	}
 }

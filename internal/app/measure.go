@@ -35,14 +35,14 @@ func (p *parts) observe(method, route string, status int, elapsed time.Duration)
 	if route == "" {
 		route = "other"
 	}
-	p.metrics.RequestTook(route, method, status, elapsed)
+	p.metrics.ObserveRequest(route, method, status, elapsed)
 }
 
 func (p *parts) metricsHandler() http.Handler {
 	whole := p.metrics.Handler()
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if team := auth.TeamOf(r.Context()); team.Bound() {
-			p.metrics.TeamHandler(p.stateOf(team)).ServeHTTP(w, r)
+		if team := auth.TeamOf(r.Context()); team.Restricted() {
+			p.metrics.TeamHandler(p.gaugesFor(team)).ServeHTTP(w, r)
 			return
 		}
 		whole.ServeHTTP(w, r)
@@ -50,7 +50,7 @@ func (p *parts) metricsHandler() http.Handler {
 }
 
 // stateOf returns the values of the gauges for a team's groups.
-func (p *parts) stateOf(team model.Team) telemetry.State {
+func (p *parts) gaugesFor(team model.Team) telemetry.State {
 	reader := p.coordinator.Reader()
 	s := telemetry.State{Summary: reader.SummaryOf(team)}
 	if !p.replica.Active() {
@@ -66,8 +66,8 @@ func (p *parts) stateOf(team model.Team) telemetry.State {
 
 // state returns the values of the gauges. It also counts what the streams and the bus have dropped since the last
 // scrape.
-func (p *parts) state() telemetry.State {
-	s := p.stateOf(model.Team{})
+func (p *parts) gauges() telemetry.State {
+	s := p.gaugesFor(model.Team{})
 	s.LongPolls = p.api.Polls()
 	p.counted.Lock()
 	defer p.counted.Unlock()
@@ -97,7 +97,7 @@ func (p *parts) state() telemetry.State {
 	return s
 }
 
-type counted struct {
+type dropCounts struct {
 	sync.Mutex
 
 	slowStreams, busDrops uint64

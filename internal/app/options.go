@@ -235,7 +235,7 @@ type WebhookOptions struct {
 	DenyNetworks  []netip.Prefix
 	// Proxy, if set, gets all requests. The environment's proxy settings are never used.
 	Proxy   *url.URL
-	NoProxy webhook.Direct
+	NoProxy webhook.NoProxyList
 }
 
 // Defaults returns the default settings.

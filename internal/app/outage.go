@@ -15,10 +15,10 @@ func (p *parts) causesOfOutage(r *http.Request) (causes []string) {
 		reader, _ = p.gate.Authenticate(r) // an unknown caller gets the principal without rights
 	}
 	reader = reader.For(auth.Viewer)
-	if !reader.Scope.Allows(auth.Viewer) || reader.Team().Bound() || len(reader.Instances) > 0 {
+	if !reader.Scope.Allows(auth.Viewer) || reader.Team().Restricted() || len(reader.Instances) > 0 {
 		return []string{"The command `coordsvc status` names the cause. It needs a viewer's token."}
 	}
-	told := map[string]bool{} // the store and the elector may be one server
+	told := map[string]bool{} // avoids duplicates, because the store and the elector may be one server
 	for _, part := range p.coordinator.Health() {
 		if !part.Ready && !told[part.Reason] {
 			told[part.Reason] = true

@@ -38,7 +38,7 @@ type parts struct {
 	export      *telemetry.Export
 	memory      *memory.Budget
 	keyFile     *keyfile.File
-	counted     counted
+	counted     dropCounts
 	coordinator *coordinator.Coordinator
 	webhooks    *webhook.Webhooks
 	replica     *cluster.Replica
@@ -103,20 +103,20 @@ func build(ctx context.Context, o Options, listen net.Addr, log *slog.Logger) (_
 	}
 	p.engines = &engines{tracer: p.export.Tracer(), keys: p.keyFile.Keys}
 	if o.AMQPRequireUserID {
-		p.admitSender = p.tokens.SpeaksFor
+		p.admitSender = p.tokens.AuthorizeBrokerUser
 	}
 	if err := p.open(ctx, &p.options, listen, p.log); err != nil {
 		return nil, err
 	}
-	advertised := cmp.Or(o.AdvertiseURL, o.scheme()+"://"+reachable(listen)+o.BasePath+"/")
+	advertised := cmp.Or(o.AdvertiseURL, o.scheme()+"://"+dialableAddress(listen)+o.BasePath+"/")
 	p.publicURL = o.DashboardURL
 	p.options.DashboardURL = cmp.Or(o.DashboardURL, advertised)
 	p.buildCoordinator()
 	p.replica = cluster.New(cluster.Options{
 		Elector: p.elector, Coordinator: p.coordinator, Contract: p.contract, BasePath: o.BasePath,
 		Clustered: p.clustered(), ReadOnly: o.ReadOnly, Wait: o.LeaderWait, DialTLS: p.dialTLS, URL: p.replicaURL,
-		Logger: log.With("component", "standby"), Tracer: p.export.Tracer(), Forwarded: p.metrics.Forwarded,
-		Refused: func() { p.metrics.Dropped(dropConnection, 1) }, Causes: p.causesOfOutage,
+		Logger: log.With("component", "standby"), Tracer: p.export.Tracer(), OnForwarded: p.metrics.Forwarded,
+		OnRejected: func() { p.metrics.Dropped(dropConnection, 1) }, Causes: p.causesOfOutage,
 		Self: cluster.Status{
 			Identity: o.Identity, Run: rand.Text(), Version: o.Build.Version, StartedAt: time.Now().UTC(),
 			URL: advertised,
@@ -126,7 +126,7 @@ func build(ctx context.Context, o Options, listen net.Addr, log *slog.Logger) (_
 		return nil, err
 	}
 	p.replica.Handler = p.api
-	p.metrics.ReadState(p.state)
+	p.metrics.ReadState(p.gauges)
 	return p, nil
 }
 
@@ -139,7 +139,7 @@ func (p *parts) close(log *slog.Logger) {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), telemetryLimit)
 	defer cancel()
-	if err := p.export.Shutdown(ctx); err != nil { // it reads the metrics once more
+	if err := p.export.Shutdown(ctx); err != nil { // Shutdown exports the metrics one last time
 		log.Warn("the last telemetry was not sent", "error", err)
 	}
 	if err := p.metrics.Close(context.WithoutCancel(ctx)); err != nil {
@@ -160,7 +160,7 @@ func (p *parts) buildTLS(context.Context) (err error) {
 	if p.certificate, err = certs.Open(o.CertFile, o.KeyFile, p.log.With("component", "http")); err != nil {
 		return err
 	}
-	p.dialTLS = p.certificate.Peers(roots)
+	p.dialTLS = p.certificate.ReplicaDialer(roots)
 	return nil
 }
 
@@ -213,7 +213,7 @@ func (p *parts) buildCoordinator() {
 		Store: p.ledger, StoreKind: p.storeKind, Keys: p.keys, Elector: p.elector, Bus: p.bus,
 		LeaseSettings: storeNamed(p.options.store()).lease,
 		Origin:        p.options.Origin(), PublishHeartbeats: p.options.bus().PublishHeartbeats,
-		Rules:  rules.Rules{Config: config, Sending: p.webhookOptions().Sending()},
+		Rules:  rules.Rules{Config: config, Sending: p.webhookOptions().NotifySettings()},
 		Limits: messageLimits(&p.options), JournalSize: p.options.JournalSize, AuditSize: p.options.AuditSize,
 		AutoAssign: autoAssign(&p.options),
 		Parts:      p.health, Logger: p.log.With("component", "service"), Metrics: p.metrics,
@@ -342,11 +342,11 @@ func (p *parts) buildHTTP() error {
 		Logger: p.log.With("component", "http"),
 	})
 	pages, err := web.New(web.Options{
-		Login: door, SignOn: signOn, PublicURL: p.publicURL, Limiter: limiter, Refused: p.metrics.Refusals.Inc,
+		Login: door, SignOn: signOn, PublicURL: p.publicURL, Limiter: limiter, OnRejected: p.metrics.Refusals.Inc,
 		Reader: p.coordinator.Reader(), Service: p.coordinator, Webhooks: p.webhooks,
 		Logger: p.log, BasePath: p.options.BasePath,
 		Version: p.options.Build.Version, Revision: p.options.Build.Revision, GoVersion: p.options.Build.GoVersion,
-		Settings: p.options.Settings, ReadOnly: p.readOnly, AsOf: p.replica.AsOf, Acted: p.metrics.Actions,
+		Settings: p.options.Settings, ReadOnly: p.readOnly, AsOf: p.replica.AsOf, OnAction: p.metrics.Actions,
 		DirectiveTTL: p.options.DirectiveTTL, Identity: p.options.Identity, MaxStreams: p.options.Limits.SSEClients,
 		Term: p.replica.Term,
 	})
@@ -356,7 +356,7 @@ func (p *parts) buildHTTP() error {
 	p.api = api.New(api.Options{
 		Service: p.coordinator, Webhooks: p.webhooks, Spec: p.contract, Logger: p.log,
 		Ready: p.replica.Ready, Term: p.replica.Term, Metrics: p.metricsHandler(), Web: pages,
-		Access: access, Limiter: limiter, Refused: p.metrics.Refusals.Inc,
+		Access: access, Limiter: limiter, OnRejected: p.metrics.Refusals.Inc,
 		Observe:  p.observe,
 		Tracer:   p.export.Tracer(),
 		BasePath: p.options.BasePath, DashboardURL: p.publicURL,

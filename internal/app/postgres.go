@@ -27,7 +27,7 @@ func (e *engines) openPostgres(ctx context.Context, o *Options, listen net.Addr,
 	e.ledger = db
 	e.storeKind = StorePostgres
 	e.closeStore = db.Close
-	e.replicaURL = o.replicaURLBy(listen, db.LocalIP)
+	e.replicaURL = o.replicaURLFunc(listen, db.LocalIP)
 	e.elector = db.Elector(e.electorOptions(o, log))
 	return nil
 }
@@ -44,7 +44,7 @@ func (v *validator) postgres(all *Options) {
 	o := &all.Postgres
 	v.between("postgres-lease", o.Lease, 500*time.Millisecond, time.Minute)
 	if !validName(o.Schema) || len(o.Schema) > 63 || strings.HasPrefix(o.Schema, "pg_") {
-		v.fault("postgres-schema", "must be 1 to 63 bytes without control characters, and not begin with pg_")
+		v.addError("postgres-schema", "must be 1 to 63 bytes without control characters, and not begin with pg_")
 	}
 	setting := "postgres-url"
 	if o.URLFile != "" {
@@ -57,10 +57,10 @@ func (v *validator) postgres(all *Options) {
 	switch {
 	case o.URL == "" && o.URLFile == "":
 	case o.URL != "" && o.URLFile != "":
-		v.fault(setting, "contradicts postgres-url: set one of them")
+		v.addError(setting, "contradicts postgres-url: set one of them")
 	case all.Consul.Addr != "":
-		v.fault(setting, "contradicts consul-addr: a cluster has one store. `coordsvc store copy` moves it")
+		v.addError(setting, "contradicts consul-addr: a cluster has one store. `coordsvc store copy` moves it")
 	case err != nil:
-		v.fault(setting, "%v", err)
+		v.addError(setting, "%v", err)
 	}
 }

@@ -44,18 +44,18 @@ func Run(ctx context.Context, o Options) error {
 	p, err := build(ctx, o, listener.Addr(), log)
 	if err != nil {
 		if ctx.Err() != nil && errors.Is(err, context.Canceled) {
-			err = nil // asked to stop before it had begun
+			err = nil // a stop during startup is not an error
 		}
 		return errors.Join(err, listener.Close())
 	}
 	handler := behindProxies(serveWithoutBasePath(p.replica, o.BasePath), o.TrustedProxies)
-	r := &running{parts: p, server: NewServer(handler, p.log), failed: make(chan error, 1)}
-	r.listener = admit(r.server, listener, &admission{
+	r := &runningService{parts: p, server: NewServer(handler, p.log), failed: make(chan error, 1)}
+	r.listener = limitConnections(r.server, listener, &connLimiter{
 		basePath:    o.BasePath,
 		limit:       func() int { return connectionLimit(!p.replica.Active() && p.clustered()) },
 		outOfMemory: p.memory.Exhausted,
 		exempt:      func(path string) bool { return p.contract.Local(strings.TrimPrefix(path, o.BasePath)) },
-		refused:     func() { p.replica.NoteRefusal("open files") },
+		refused:     func() { p.replica.RecordRejection("open files") },
 	})
 	if o.OwnsProcess {
 		pacing, end := context.WithCancel(context.WithoutCancel(ctx))
@@ -87,7 +87,7 @@ func newLogger(o *Options) (*slog.Logger, error) {
 const firstTermLimit = time.Second
 
 // running is a service that has started. Each component has its own context, because they stop one after another.
-type running struct {
+type runningService struct {
 	*parts
 
 	listener net.Listener
@@ -107,7 +107,7 @@ type task struct {
 }
 
 // launch runs a component until its task is stopped. If the component returns earlier, the whole service fails.
-func (r *running) launch(ctx context.Context, name string, run func(context.Context) error) *task {
+func (r *runningService) launch(ctx context.Context, name string, run func(context.Context) error) *task {
 	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	t := &task{name: name, end: cancel, done: make(chan struct{})}
 	go func() {
@@ -152,7 +152,7 @@ func (t *task) stop(limit time.Duration, log *slog.Logger) {
 
 // startServing starts the HTTP server and the store's background work. Until the state is loaded, only the probes
 // respond.
-func (r *running) startServing(ctx context.Context) {
+func (r *runningService) startServing(ctx context.Context) {
 	if r.tokens != nil {
 		r.admitting = r.launch(ctx, "token file", r.tokens.Run)
 	}
@@ -162,7 +162,7 @@ func (r *running) startServing(ctx context.Context) {
 	go func() {
 		serve := r.server.Serve
 		if r.certificate != nil {
-			r.server.TLSConfig = r.certificate.Server()
+			r.server.TLSConfig = r.certificate.ServerConfig()
 			serve = func(l net.Listener) error { return r.server.ServeTLS(l, "", "") }
 		}
 		if err := serve(r.listener); !errors.Is(err, http.ErrServerClosed) {
@@ -176,12 +176,12 @@ func (r *running) startServing(ctx context.Context) {
 
 // start joins the election and begins to serve. It waits briefly for a leader, so that the first requests need not
 // wait.
-func (r *running) start(ctx context.Context) error {
+func (r *runningService) start(ctx context.Context) error {
 	hasLeader := r.replica.LeaderChanged()
 	r.coordinating = r.launch(ctx, "coordinator", r.coordinator.Run)
 	r.delivering = r.launch(ctx, "webhooks", r.webhooks.Run)
 	r.tracking = r.launch(ctx, "cluster", func(ctx context.Context) error {
-		return r.replica.Run(ctx, func() func() { return r.consume(ctx) })
+		return r.replica.Run(ctx, func() func() { return r.startBus(ctx) })
 	})
 	r.electing = r.launch(ctx, "elector", r.elector.Run)
 	select {
@@ -195,7 +195,7 @@ func (r *running) start(ctx context.Context) error {
 }
 
 // consume connects to the bus for one term, because only the leader uses it.
-func (r *running) consume(ctx context.Context) (stop func()) {
+func (r *runningService) startBus(ctx context.Context) (stop func()) {
 	var consuming *task
 	if r.broker != nil {
 		consuming = r.launch(ctx, "bus", func(ctx context.Context) error { return r.broker.Run(ctx, r.coordinator) })
@@ -203,7 +203,7 @@ func (r *running) consume(ctx context.Context) (stop func()) {
 	return func() { consuming.stop(busLimit, r.log) }
 }
 
-func (r *running) wait(ctx context.Context) error {
+func (r *runningService) wait(ctx context.Context) error {
 	select {
 	case <-ctx.Done():
 		return nil
@@ -214,9 +214,9 @@ func (r *running) wait(ctx context.Context) error {
 }
 
 // announce logs the service's address, and a first command to try.
-func (r *running) announce() {
+func (r *runningService) announce() {
 	address := r.listener.Addr()
-	base := r.options.scheme() + "://" + reachable(address) + r.options.BasePath
+	base := r.options.scheme() + "://" + dialableAddress(address) + r.options.BasePath
 	log := r.log.With("listen", address.String(), "dashboard", base+"/", "identity", r.options.Identity,
 		"store", r.storeKind, "bus", r.bus.Health().Kind)
 	if !r.clustered() {
@@ -245,7 +245,7 @@ func (r *running) announce() {
 }
 
 // reachable returns an address that a client can connect to, so it replaces a wildcard.
-func reachable(a net.Addr) string {
+func dialableAddress(a net.Addr) string {
 	host, port, err := net.SplitHostPort(a.String())
 	if err != nil {
 		return a.String()
@@ -257,7 +257,7 @@ func reachable(a net.Addr) string {
 }
 
 // stop stops the components in the order that the package's documentation gives.
-func (r *running) stop() {
+func (r *runningService) stop() {
 	began := time.Now()
 	r.log.Info("stopping")
 	r.replica.Stop()
@@ -276,13 +276,13 @@ func (r *running) stop() {
 }
 
 // release gives up the leadership, and keeps tracking who leads.
-func (r *running) release() {
+func (r *runningService) release() {
 	if err := r.elector.Release(context.Background()); err != nil {
 		r.log.Warn("leadership was not released, and ends with its session", "error", err)
 	}
 }
 
-func (r *running) drainHTTP() {
+func (r *runningService) drainHTTP() {
 	ctx, cancel := context.WithTimeout(context.Background(), httpLimit)
 	defer cancel()
 	err := r.server.Shutdown(ctx)

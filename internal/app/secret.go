@@ -17,7 +17,7 @@ func readSecret(file string) (string, error) {
 }
 
 // readRepeatable refuses a pipe, whose second reading would find nothing or block.
-func readRepeatable(file string) (string, error) {
+func readRereadableSecret(file string) (string, error) {
 	if info, err := os.Stat(file); err == nil && info.Mode().Type() == os.ModeNamedPipe {
 		return "", errors.New(file + " is a pipe, but each new connection reads it again; use a regular file")
 	}
@@ -25,11 +25,11 @@ func readRepeatable(file string) (string, error) {
 }
 
 // repeatable validates a file that is reread for each new connection, and so must not be a pipe.
-func (v *validator) repeatable(setting, file string) {
+func (v *validator) rereadable(setting, file string) {
 	if file == "" {
 		return
 	}
-	if _, err := readRepeatable(file); err != nil {
-		v.fault(setting, "%v", err)
+	if _, err := readRereadableSecret(file); err != nil {
+		v.addError(setting, "%v", err)
 	}
 }

@@ -30,7 +30,7 @@ func (o *StoreOptions) url() (string, error) {
 	if o.URLFile == "" {
 		return strings.TrimSpace(o.URL), nil
 	}
-	return readRepeatable(o.URLFile)
+	return readRereadableSecret(o.URLFile)
 }
 
 // postgresURL adds the files for TLS as libpq's parameters.
@@ -66,8 +66,15 @@ func newKV(o *Options, local *localAddress, log *slog.Logger) (*kv.Store, error)
 	}
 	log = log.With("component", "store")
 	options := kv.Options{
-		Access:  endpoint.Access{URL: first, NewestURL: endpoint.Follow(first, o.Store.url, log), TLS: o.Store.TLS},
-		Cluster: o.Cluster, Lease: o.Store.Lease, Noting: local.recordingDialer, Logger: log,
+		Access: endpoint.Access{
+			URL:       first,
+			NewestURL: endpoint.ReloadingURL(first, o.Store.url, log),
+			TLS:       o.Store.TLS,
+		},
+		Cluster:    o.Cluster,
+		Lease:      o.Store.Lease,
+		WrapDialer: local.recordingDialer,
+		Logger:     log,
 	}
 	engine, err := newEngine(options)
 	return kv.New(engine, options), err
@@ -85,7 +92,7 @@ func (e *engines) openKV(ctx context.Context, o *Options, listen net.Addr, log *
 	e.ledger = store
 	e.storeKind = o.store()
 	e.closeStore = store.Close
-	e.replicaURL = o.replicaURLBy(listen, local.newest)
+	e.replicaURL = o.replicaURLFunc(listen, local.newest)
 	options := e.electorOptions(o, log)
 	options.Kind = e.storeKind
 	e.elector = store.Elector(options)
@@ -96,15 +103,15 @@ func (v *validator) storeURL(all *Options) {
 	o := &all.Store
 	v.between("store-lease", o.Lease, 3*time.Second, time.Minute)
 	if o.Lease%time.Second != 0 {
-		v.fault("store-lease", "%s is not a whole number of seconds", o.Lease)
+		v.addError("store-lease", "%s is not a whole number of seconds", o.Lease)
 	}
 	if (o.TLS.CertFile == "") != (o.TLS.KeyFile == "") {
-		v.fault("store-cert-file", "a client certificate needs both store-cert-file and store-key-file")
+		v.addError("store-cert-file", "a client certificate needs both store-cert-file and store-key-file")
 	}
 	if o.isSet() {
-		v.repeatable("store-ca-file", o.TLS.CAFile)
-		v.repeatable("store-cert-file", o.TLS.CertFile)
-		v.repeatable("store-key-file", o.TLS.KeyFile)
+		v.rereadable("store-ca-file", o.TLS.CAFile)
+		v.rereadable("store-cert-file", o.TLS.CertFile)
+		v.rereadable("store-key-file", o.TLS.KeyFile)
 	}
 	setting := "store-url"
 	if o.URLFile != "" {
@@ -124,6 +131,6 @@ func (v *validator) storeURL(all *Options) {
 		_, err = newKV(all, &localAddress{}, slog.New(slog.DiscardHandler))
 	}
 	if err != nil {
-		v.fault(setting, "%v", err)
+		v.addError(setting, "%v", err)
 	}
 }

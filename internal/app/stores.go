@@ -120,7 +120,7 @@ func (o *Options) store() string {
 }
 
 // only drops the settings that would choose another store.
-func (o *Options) only(store string) Options {
+func (o *Options) withOnlyStore(store string) Options {
 	kept := *o
 	kept.Consul.CheckListen = ""
 	if store != o.Store.kind() {

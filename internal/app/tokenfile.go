@@ -32,7 +32,7 @@ func (f auditedFile) Entries() map[string]audit.TokenFileEntry {
 		c := credential(tokens, "identity", id.Principal)
 		c.Claims = id.Conditions()
 		key := id.Key
-		if _, taken := entries[key]; taken { // the same claims may have several scopes
+		if _, taken := entries[key]; taken { // several entries may have the same claims with different scopes
 			key += "-" + c.Scope
 		}
 		entries[key] = audit.TokenFileEntry{Credential: c}

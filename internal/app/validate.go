@@ -19,7 +19,7 @@ import (
 )
 
 // Fault is one invalid setting.
-type Fault struct {
+type SettingError struct {
 	// Setting is the flag's name without its dashes, or groups.NAME.KEY for a group's setting.
 	Setting string
 	// Detail says what is wrong and what would be right.
@@ -27,11 +27,11 @@ type Fault struct {
 }
 
 // InvalidOptionsError lists every setting that cannot be used.
-type InvalidOptionsError struct{ Faults []Fault }
+type InvalidOptionsError struct{ Errors []SettingError }
 
 func (e *InvalidOptionsError) Error() string {
-	lines := make([]string, len(e.Faults))
-	for i, f := range e.Faults {
+	lines := make([]string, len(e.Errors))
+	for i, f := range e.Errors {
 		lines[i] = f.Setting + ": " + f.Detail
 	}
 	return "invalid options: " + strings.Join(lines, "; ")
@@ -41,7 +41,7 @@ func (e *InvalidOptionsError) Error() string {
 func (o *Options) Validate() error {
 	v := &validator{}
 	v.serving(o)
-	v.naming(o)
+	v.names(o)
 	v.liveness(o)
 	v.limits(o)
 	v.webhooks(o)
@@ -51,23 +51,23 @@ func (o *Options) Validate() error {
 	return v.result()
 }
 
-type validator struct{ faults []Fault }
+type validator struct{ problems []SettingError }
 
 func (v *validator) result() error {
-	if len(v.faults) > 0 {
-		return &InvalidOptionsError{v.faults}
+	if len(v.problems) > 0 {
+		return &InvalidOptionsError{v.problems}
 	}
 	return nil
 }
 
-func (v *validator) fault(setting, format string, args ...any) {
-	v.faults = append(v.faults, Fault{setting, fmt.Sprintf(format, args...)})
+func (v *validator) addError(setting, format string, args ...any) {
+	v.problems = append(v.problems, SettingError{setting, fmt.Sprintf(format, args...)})
 }
 
 func (v *validator) link(setting, value, example string) {
 	u, err := url.Parse(value)
 	if value != "" && (err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https") {
-		v.fault(setting, "%q is not a URL such as %s", value, example)
+		v.addError(setting, "%q is not a URL such as %s", value, example)
 	}
 }
 
@@ -76,20 +76,20 @@ func (v *validator) oidc(o *Options) {
 		return
 	}
 	if err := auth.CheckIssuerURL(o.OIDC.Issuer); err != nil {
-		v.fault("oidc-issuer", "%v", err)
+		v.addError("oidc-issuer", "%v", err)
 	}
 	if o.AuthFile == "" {
-		v.fault("oidc-issuer", "needs --auth-file, whose identities say who may do what")
+		v.addError("oidc-issuer", "needs --auth-file, whose identities say who may do what")
 	}
 	if o.OIDC.ClientID == "" {
-		v.fault("oidc-client-id", "must name the client that is registered at the issuer")
+		v.addError("oidc-client-id", "must name the client that is registered at the issuer")
 	}
 }
 
 func (v *validator) serving(o *Options) {
 	if o.BasePath != "" &&
 		(!strings.HasPrefix(o.BasePath, "/") || strings.HasSuffix(o.BasePath, "/") || !cleanPath(o.BasePath)) {
-		v.fault("base-path", "%q is not a path such as /coordination: it starts with a slash and does not end with one",
+		v.addError("base-path", "%q is not a path such as /coordination: it starts with a slash and does not end with one",
 			o.BasePath)
 	}
 	v.oidc(o)
@@ -97,30 +97,35 @@ func (v *validator) serving(o *Options) {
 	v.link("dashboard-url", o.DashboardURL, "https://coordsvc.example.com/")
 	if u, err := url.Parse(bracketed(o.ReplicaURL)); o.ReplicaURL != "" &&
 		(err != nil || u.Host == "" || u.Scheme != o.scheme() || u.Path != "") {
-		v.fault("replica-url", "%q is not a URL such as %s://10.0.0.7:8080, without a path", o.ReplicaURL, o.scheme())
+		v.addError(
+			"replica-url",
+			"%q is not a URL such as %s://10.0.0.7:8080, without a path",
+			o.ReplicaURL,
+			o.scheme(),
+		)
 	}
 	switch {
 	case (o.TLS.CertFile == "") != (o.TLS.KeyFile == ""):
-		v.fault("tls-cert-file", "serving HTTPS needs both tls-cert-file and tls-key-file")
+		v.addError("tls-cert-file", "serving HTTPS needs both tls-cert-file and tls-key-file")
 	case o.TLS.CAFile != "" && o.TLS.CertFile == "":
-		v.fault("tls-ca-file",
+		v.addError("tls-ca-file",
 			"verifies other replicas, and needs tls-cert-file and tls-key-file")
 	}
 	v.between("leader-wait", o.LeaderWait, 10*time.Millisecond, time.Minute)
 	host, port, err := net.SplitHostPort(o.Listen)
 	if err != nil {
-		v.fault("listen", "%q is not HOST:PORT, for example 127.0.0.1:8080", o.Listen)
+		v.addError("listen", "%q is not HOST:PORT, for example 127.0.0.1:8080", o.Listen)
 		return
 	}
 	if n, err := strconv.ParseUint(port, 10, 16); err != nil || strconv.FormatUint(n, 10) != port {
-		v.fault("listen", "%q has no port from 0 to 65535 behind its last colon", o.Listen)
+		v.addError("listen", "%q has no port from 0 to 65535 behind its last colon", o.Listen)
 		return
 	}
 	switch {
 	case o.AuthFile != "" && o.InsecureNoAuth:
-		v.fault("insecure-no-auth", "contradicts --auth-file: set one of them")
+		v.addError("insecure-no-auth", "contradicts --auth-file: set one of them")
 	case !isLoopback(host) && o.AuthFile == "" && !o.InsecureNoAuth:
-		v.fault("listen",
+		v.addError("listen",
 			"%s can be reached from other machines without authentication: anyone who connects could drain peers "+
 				"and read webhooks. Name a file of tokens with --auth-file (`coordsvc token new` makes one), or add --insecure-no-auth if the "+
 				"network is trusted", o.Listen)
@@ -150,17 +155,17 @@ func needsEscape(r rune) bool {
 		r != '-' && r != '_' && r != '.' && r != '~' && !unicode.IsLetter(r) && !unicode.IsDigit(r)
 }
 
-func (v *validator) naming(o *Options) {
+func (v *validator) names(o *Options) {
 	for _, name := range []struct{ setting, text string }{{"identity", o.Identity}, {"cluster", o.Cluster}} {
 		if !validName(name.text) {
-			v.fault(name.setting, "must be 1 to 255 bytes of UTF-8 without control characters")
+			v.addError(name.setting, "must be 1 to 255 bytes of UTF-8 without control characters")
 		}
 	}
 	if o.Consul.Addr != "" && (o.Cluster == "." || o.Cluster == "..") {
-		v.fault("cluster", "%q cannot be a part of a key in Consul; use letters, digits, - and _", o.Cluster)
+		v.addError("cluster", "%q cannot be a part of a key in Consul; use letters, digits, - and _", o.Cluster)
 	}
 	if o.DataDir == "" {
-		v.fault("data-dir", "must name a directory; it is created if absent")
+		v.addError("data-dir", "must name a directory; it is created if absent")
 	}
 }
 
@@ -185,7 +190,7 @@ func (v *validator) liveness(o *Options) {
 
 func (v *validator) between(setting string, d, least, limit time.Duration) {
 	if d < least || d > limit {
-		v.fault(setting, "%s is out of range, it may be %s to %s", d, ShortDuration(least), ShortDuration(limit))
+		v.addError(setting, "%s is out of range, it may be %s to %s", d, ShortDuration(least), ShortDuration(limit))
 	}
 }
 
@@ -203,7 +208,7 @@ func ShortDuration(d time.Duration) string {
 
 func (v *validator) limits(o *Options) {
 	if o.Limits.Memory != 0 && o.Limits.Memory < 64<<20 {
-		v.fault("max-memory", "%d bytes is too small, it must be 0 or at least 64MiB", o.Limits.Memory)
+		v.addError("max-memory", "%d bytes is too small, it must be 0 or at least 64MiB", o.Limits.Memory)
 	}
 	for _, l := range []struct {
 		setting      string
@@ -225,10 +230,10 @@ func (v *validator) limits(o *Options) {
 		{"webhook-queue-limit", int64(o.Webhooks.QueueLimit), 1},
 	} {
 		if l.value < l.least {
-			v.fault(l.setting, "%d is too small, it must be at least %d", l.value, l.least)
+			v.addError(l.setting, "%d is too small, it must be at least %d", l.value, l.least)
 		}
 		if l.value > math.MaxInt32 {
-			v.fault(l.setting, "%d is too large, it may be at most %d", l.value, math.MaxInt32)
+			v.addError(l.setting, "%d is too large, it may be at most %d", l.value, math.MaxInt32)
 		}
 	}
 }
@@ -237,12 +242,17 @@ func (v *validator) webhooks(o *Options) {
 	v.between("webhook-timeout", o.Webhooks.Timeout, 100*time.Millisecond, 5*time.Minute)
 	for i, wait := range o.Webhooks.RetrySchedule {
 		if wait <= 0 || wait > 30*24*time.Hour {
-			v.fault("webhook-retry-schedule", "wait %d is %s, every wait must be above 0 and at most 720h", i+1, wait)
+			v.addError(
+				"webhook-retry-schedule",
+				"wait %d is %s, every wait must be above 0 and at most 720h",
+				i+1,
+				wait,
+			)
 		}
 	}
 	if p := o.Webhooks.Proxy; p != nil &&
 		(!slices.Contains([]string{"http", "https", "socks5"}, p.Scheme) || p.Host == "") {
-		v.fault("webhook-proxy", "%s is not a proxy's URL such as http://proxy:3128 (http, https or socks5)",
+		v.addError("webhook-proxy", "%s is not a proxy's URL such as http://proxy:3128 (http, https or socks5)",
 			p.Redacted())
 	}
 }
@@ -257,7 +267,7 @@ func (v *validator) groups(o *Options) {
 		g := o.Groups[name]
 		prefix := "groups." + name
 		if !validName(name) {
-			v.fault(prefix, "a group's name must be 1 to 255 bytes of UTF-8 without control characters")
+			v.addError(prefix, "a group's name must be 1 to 255 bytes of UTF-8 without control characters")
 		}
 		if g.HeartbeatTimeout != 0 {
 			v.between(prefix+".heartbeat-timeout", g.HeartbeatTimeout, minHeartbeatTimeout, maxHeartbeatTimeout)
@@ -298,7 +308,7 @@ func (v *validator) autoAssign(prefix string, g GroupOptions) {
 	case "", "off", string(model.StrategyLeastLoaded), string(model.StrategyRendezvous),
 		string(model.StrategySticky):
 	default:
-		v.fault(prefix+".auto-assign", "%q is unknown, use off, least_loaded, rendezvous or sticky", g.AutoAssign)
+		v.addError(prefix+".auto-assign", "%q is unknown, use off, least_loaded, rendezvous or sticky", g.AutoAssign)
 	}
 	if g.AutoAssignAfter != 0 {
 		v.between(prefix+".auto-assign-after", g.AutoAssignAfter, minAutoAssignAfter, maxAutoAssignAfter)
@@ -307,7 +317,7 @@ func (v *validator) autoAssign(prefix string, g GroupOptions) {
 
 func (v *validator) logs(o *Options) {
 	if o.LogFormat != telemetry.LogFormatText && o.LogFormat != telemetry.LogFormatJSON {
-		v.fault("log-format", "%q is unknown, use %s or %s", o.LogFormat, telemetry.LogFormatText,
+		v.addError("log-format", "%q is unknown, use %s or %s", o.LogFormat, telemetry.LogFormatText,
 			telemetry.LogFormatJSON)
 	}
 }
@@ -325,12 +335,12 @@ func (v *validator) consul(o *ConsulOptions) {
 	v.between("consul-renew-interval", o.RenewInterval, 10*time.Millisecond, time.Minute)
 	v.between("consul-lock-delay", o.LockDelay, 10*time.Millisecond, time.Minute)
 	if o.TrustWindow <= o.RenewInterval {
-		v.fault("consul-trust-window",
+		v.addError("consul-trust-window",
 			"%s must be longer than consul-renew-interval %s, or the leader stops answering between two renewals",
 			o.TrustWindow, o.RenewInterval)
 	}
 	if o.LockDelay <= o.TrustWindow {
-		v.fault("consul-lock-delay",
+		v.addError("consul-lock-delay",
 			"%s must be longer than consul-trust-window %s, or two replicas could lead at once", o.LockDelay,
 			o.TrustWindow)
 	}
@@ -338,10 +348,10 @@ func (v *validator) consul(o *ConsulOptions) {
 		{"consul-check-listen", o.CheckListen}, {"consul-check-address", bracketed(o.CheckAddress)},
 	} {
 		if _, _, err := net.SplitHostPort(a.address); a.address != "" && err != nil {
-			v.fault(a.setting, "%q is not HOST:PORT, for example 127.0.0.1:8089", a.address)
+			v.addError(a.setting, "%q is not HOST:PORT, for example 127.0.0.1:8089", a.address)
 		}
 	}
 	if (o.CertFile == "") != (o.KeyFile == "") {
-		v.fault("consul-cert-file", "a client certificate needs both consul-cert-file and consul-key-file")
+		v.addError("consul-cert-file", "a client certificate needs both consul-cert-file and consul-key-file")
 	}
 }

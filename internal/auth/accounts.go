@@ -29,12 +29,12 @@ func (f *File) HasAccounts() bool { return len(f.current.Load().tokens.accounts)
 var objectName = regexp.MustCompile(`^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$`)
 
 // account reads one entry of the list service_accounts.
-func (d *decoder) account(node *yaml.Node) (a Account, key string) {
+func (d *decoder) readAccount(node *yaml.Node) (a Account, key string) {
 	var namespace, name string
 	fields := map[string]*yaml.Node{}
 	for _, p := range d.mapping(node, "must be a mapping with the keys namespace, name and scope") {
 		fields[p.key.Value] = p.value
-		if d.right(&a.Principal, p.key, p.value) {
+		if d.readCommonField(&a.Principal, p.key, p.value) {
 			continue
 		}
 		switch p.key.Value {
@@ -43,22 +43,22 @@ func (d *decoder) account(node *yaml.Node) (a Account, key string) {
 		case "name":
 			name = d.objectName("name", p.value)
 		case "bind_to_pod":
-			a.BindToPod = d.truth(p)
+			a.BindToPod = d.readBool(p)
 		default:
-			d.fault(p.key, "%s is not a key of a service account; the keys are namespace, name, scope, groups, "+
+			d.addError(p.key, "%s is not a key of a service account; the keys are namespace, name, scope, groups, "+
 				"group_patterns, bind_to_pod and rate_limit", quoted(p.key.Value))
 		}
 	}
 	d.require(node, fields, "namespace", "name", "scope")
 	a.Name = AccountName(namespace, name)
-	d.flaws(a.Principal, fields)
+	d.validate(a.Principal, fields)
 	return a, a.Name
 }
 
 func (d *decoder) objectName(key string, node *yaml.Node) string {
 	name := d.text(key, node)
-	if !d.faulty(node) && !objectName.MatchString(name) {
-		d.fault(node, "%s: %s is not a name in Kubernetes; use lower-case letters, digits, - and ., and no pattern",
+	if !d.hasError(node) && !objectName.MatchString(name) {
+		d.addError(node, "%s: %s is not a name in Kubernetes; use lower-case letters, digits, - and ., and no pattern",
 			key, quoted(name))
 	}
 	return name

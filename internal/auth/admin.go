@@ -21,5 +21,5 @@ func withAdmin(path string, content []byte, token string) ([]byte, error) {
 		return content, nil
 	}
 	admin := Entry{Principal: Principal{Name: "admin", Scope: Admin}}
-	return appended(path, content, entry{Entry: admin, id: id, hash: sha256.Sum256([]byte(token))})
+	return withEntry(path, content, entry{Entry: admin, id: id, hash: sha256.Sum256([]byte(token))})
 }

@@ -17,32 +17,32 @@ import (
 )
 
 // header begins a new file.
-const header = "# Who may call coordsvc. `coordsvc token new` adds to it; removing an entry revokes its token, within a second\n" +
+const fileHeader = "# Who may call coordsvc. `coordsvc token new` adds to it; removing an entry revokes its token, within a second\n" +
 	"# and without a restart. The file holds only each token's SHA-256. Keep the file for the service alone (mode 0600).\n" +
 	addUpKey + ": true # a caller has the rights of each identity that it matches\n"
 
 // While another process adds a token, Append retries this often and with this pause, for ten seconds in all.
 const (
-	turns = 1000
-	pause = 10 * time.Millisecond
+	lockAttempts   = 1000
+	lockRetryDelay = 10 * time.Millisecond
 )
 
 // Append adds a new token to a file, which it creates if necessary, and returns the token. The file has only its hash,
 // so the token cannot be recovered. The rest of the file stays as it is, including comments. The write is durable, and
 // concurrent calls lose no token. An *InvalidError describes a mistake in the arguments or in the file.
 func Append(path string, e Entry) (string, error) {
-	if flaws := e.flaws(); len(flaws) > 0 {
-		return "", refuse(flaws)
+	if flaws := e.validate(); len(flaws) > 0 {
+		return "", fieldErrorsToError(flaws)
 	}
 	token, id := newToken()
 	e.CreatedAt = e.CreatedAt.UTC().Truncate(time.Second)
 	e.ExpiresAt = e.ExpiresAt.UTC().Truncate(time.Second)
 	added := entry{Entry: e, id: id, hash: sha256.Sum256([]byte(token))}
-	err := replace(path, func(old []byte) ([]byte, error) {
+	err := rewriteFile(path, func(old []byte) ([]byte, error) {
 		if len(old) == 0 {
-			old = []byte(header)
+			old = []byte(fileHeader)
 		}
-		return appended(path, old, added)
+		return withEntry(path, old, added)
 	})
 	if err != nil {
 		return "", err
@@ -50,7 +50,7 @@ func Append(path string, e Entry) (string, error) {
 	return token, nil
 }
 
-func refuse(flaws []flaw) error {
+func fieldErrorsToError(flaws []fieldError) error {
 	details := make([]string, len(flaws))
 	for i, f := range flaws {
 		details[i] = f.key + ": " + f.detail
@@ -59,12 +59,12 @@ func refuse(flaws []flaw) error {
 }
 
 // appended is the content with one entry more behind its last one.
-func appended(path string, old []byte, added entry) ([]byte, error) {
+func withEntry(path string, old []byte, added entry) ([]byte, error) {
 	doc, faults := decode(old)
 	if len(faults) == 0 {
-		faults = disagreements(append(slices.Clip(doc.entries), added))
+		faults = findConflicts(append(slices.Clip(doc.entries), added))
 	}
-	if err := invalid(path, faults); err != nil {
+	if err := newInvalidError(path, faults); err != nil {
 		return nil, err
 	}
 	content, rest := cutBefore(old, doc.afterList)
@@ -88,7 +88,7 @@ func appended(path string, old []byte, added entry) ([]byte, error) {
 	content = append(content, rest...)
 	// Some YAML layouts cannot be appended to, so parse the result before writing it.
 	if after, faults := decode(content); len(faults) > 0 || !isAppended(after.entries, doc.entries, added) {
-		return nil, invalid(path, []fault{
+		return nil, newInvalidError(path, []lineError{
 			{
 				detail: "cannot append to it; write tokens as a block list with hyphens, not in brackets, at the end of the file",
 			},
@@ -153,7 +153,7 @@ func unquoted(text string) yaml.Node {
 }
 
 // replace rewrites a file from its old content, atomically and durably. Concurrent callers take turns.
-func replace(path string, change func(old []byte) ([]byte, error)) (err error) {
+func rewriteFile(path string, change func(old []byte) ([]byte, error)) (err error) {
 	// If the path is a symbolic link, keep it, and replace its target.
 	target, err := filepath.EvalSymlinks(path)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -162,7 +162,7 @@ func replace(path string, change func(old []byte) ([]byte, error)) (err error) {
 		return fmt.Errorf("token file: %w", err)
 	}
 	// The temporary file is the lock: only one can create it, and the rename that publishes it also releases it.
-	temporary, err := create(filepath.Join(filepath.Dir(target), "."+filepath.Base(target)+".new"))
+	temporary, err := createExclusive(filepath.Join(filepath.Dir(target), "."+filepath.Base(target)+".new"))
 	if err != nil {
 		return err
 	}
@@ -172,7 +172,7 @@ func replace(path string, change func(old []byte) ([]byte, error)) (err error) {
 			err = errors.Join(err, os.Remove(temporary.Name()))
 		}
 	}()
-	if err := fill(temporary, target, change); err != nil {
+	if err := writeTemporary(temporary, target, change); err != nil {
 		return err
 	}
 	if err := os.Rename(temporary.Name(), target); err != nil {
@@ -183,9 +183,9 @@ func replace(path string, change func(old []byte) ([]byte, error)) (err error) {
 }
 
 // fill writes the changed content into the temporary file, with the owner and the mode of the old one, and closes it.
-func fill(temporary *os.File, target string, change func(old []byte) ([]byte, error)) (err error) {
+func writeTemporary(temporary *os.File, target string, change func(old []byte) ([]byte, error)) (err error) {
 	defer func() { err = errors.Join(err, temporary.Close()) }()
-	old, info, err := read(target)
+	old, info, err := readFile(target)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
@@ -209,8 +209,8 @@ func fill(temporary *os.File, target string, change func(old []byte) ([]byte, er
 }
 
 // create makes a file that was not there, and waits for one that is to go.
-func create(path string) (*os.File, error) {
-	for range turns {
+func createExclusive(path string) (*os.File, error) {
+	for range lockAttempts {
 		file, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 		if err == nil {
 			return file, nil
@@ -218,7 +218,7 @@ func create(path string) (*os.File, error) {
 		if !errors.Is(err, fs.ErrExist) {
 			return nil, fmt.Errorf("token file: %w", err)
 		}
-		<-time.After(pause)
+		<-time.After(lockRetryDelay)
 	}
 	return nil, fmt.Errorf(
 		"token file: %s exists: another command is adding a token, or was killed; delete it if none runs",

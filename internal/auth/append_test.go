@@ -23,7 +23,7 @@ func TestAppend_TheFirstTokenMakesTheFile(t *testing.T) {
 	info, err := os.Stat(path)
 	require.NoError(t, err)
 	assert.Equal(t, os.FileMode(0o600), info.Mode())
-	assert.True(t, strings.HasPrefix(content(t, path), header))
+	assert.True(t, strings.HasPrefix(content(t, path), fileHeader))
 	tokens, err := Load(path)
 	require.NoError(t, err)
 	want := Principal{
@@ -172,7 +172,7 @@ func TestAppend_OfManyTokensAddedAtOnceNoneIsLost(t *testing.T) {
 		_, ok := loaded.Verify(token)
 		assert.True(t, ok)
 	}
-	assert.Equal(t, 1, strings.Count(content(t, path), header))
+	assert.Equal(t, 1, strings.Count(content(t, path), fileHeader))
 	assertAlone(t, path)
 }
 
@@ -186,7 +186,7 @@ func TestAppend_WaitsForAStaleLockFileAndReportsIt(t *testing.T) {
 		_, err := appendToken(path, "alice", Admin, nil, nil, created)
 		require.ErrorContains(t, err,
 			lock+" exists: another command is adding a token, or was killed; delete it if none runs")
-		assert.Equal(t, turns*pause, time.Since(began))
+		assert.Equal(t, lockAttempts*lockRetryDelay, time.Since(began))
 		assert.NoFileExists(t, path)
 		assert.FileExists(t, lock, "it is not ours")
 

@@ -12,17 +12,17 @@ import (
 )
 
 // maxText is the longest name, group or pattern, in bytes. Names and ids of the API are no longer.
-const maxText = 255
+const maxTextBytes = 255
 
 // flaw describes an invalid key of an entry, and what is allowed there.
-type flaw struct{ key, detail string }
+type fieldError struct{ key, detail string }
 
 // flaws validates a principal. Both reading the file and adding to it use these rules.
-func (p Principal) flaws() []flaw {
-	var all []flaw
+func (p Principal) validate() []fieldError {
+	var all []fieldError
 	add := func(key, detail string) {
 		if detail != "" {
-			all = append(all, flaw{key, detail})
+			all = append(all, fieldError{key, detail})
 		}
 	}
 	add("name", checkText(p.Name, "name the token's user, such as orders-worker"))
@@ -54,8 +54,8 @@ func checkText(text, right string) string {
 	switch {
 	case text == "":
 		return "is empty; " + right
-	case len(text) > maxText:
-		return fmt.Sprintf("%s has %d bytes, at most %d are allowed", quoted(text), len(text), maxText)
+	case len(text) > maxTextBytes:
+		return fmt.Sprintf("%s has %d bytes, at most %d are allowed", quoted(text), len(text), maxTextBytes)
 	case !utf8.ValidString(text):
 		return "is not UTF-8; " + right
 	case strings.ContainsFunc(text, unicode.IsControl):

@@ -18,13 +18,13 @@ type InvalidError struct{ detail string }
 func (e *InvalidError) Error() string { return e.detail }
 
 // fault is one mistake in a file. Line 0 means the file as a whole.
-type fault struct {
+type lineError struct {
 	line   int
 	detail string
 }
 
 // invalid returns an error for some faults, or nil if there are none.
-func invalid(path string, faults []fault) error {
+func newInvalidError(path string, faults []lineError) error {
 	if len(faults) == 0 {
 		return nil
 	}
@@ -71,25 +71,25 @@ func (doc document) empty() bool { return len(doc.entries)+len(doc.accounts)+len
 type decoder struct {
 	// subject is the prefix of the faults' messages, which names the entry.
 	subject string
-	faults  []fault
+	errs    []lineError
 }
 
-func (d *decoder) fault(node *yaml.Node, format string, args ...any) {
-	d.faults = append(d.faults, fault{node.Line, d.subject + fmt.Sprintf(format, args...)})
+func (d *decoder) addError(node *yaml.Node, format string, args ...any) {
+	d.errs = append(d.errs, lineError{node.Line, d.subject + fmt.Sprintf(format, args...)})
 }
 
 // decode reads a file's content. One without entries is none of its faults.
-func decode(content []byte) (document, []fault) {
+func decode(content []byte) (document, []lineError) {
 	var doc document
 	var root, more yaml.Node
 	reader := yaml.NewDecoder(bytes.NewReader(content))
 	if err := reader.Decode(&root); errors.Is(err, io.EOF) {
 		return doc, nil
 	} else if err != nil {
-		return doc, []fault{{detail: fmt.Sprintf("this is not YAML: %v", err)}}
+		return doc, []lineError{{detail: fmt.Sprintf("this is not YAML: %v", err)}}
 	}
 	if err := reader.Decode(&more); !errors.Is(err, io.EOF) {
-		return doc, []fault{{detail: "holds more than one document; keep one"}}
+		return doc, []lineError{{detail: "holds more than one document; keep one"}}
 	}
 	d := &decoder{}
 	var pairs []pair
@@ -103,43 +103,43 @@ func decode(content []byte) (document, []fault) {
 		switch p.key.Value {
 		case "tokens":
 			doc.list = p.value
-			doc.entries = d.entries(p.value)
+			doc.entries = d.readEntries(p.value)
 		case "service_accounts":
-			doc.accounts = readList(d, p, "service account", d.account)
+			doc.accounts = readList(d, p, "service account", d.readAccount)
 		case "identities":
-			doc.identities = readList(d, p, "identity", d.identity)
+			doc.identities = readList(d, p, "identity", d.readIdentity)
 		case addUpKey:
-			doc.rightsAddUp = d.truth(p)
+			doc.rightsAddUp = d.readBool(p)
 		default:
-			d.fault(p.key, "%s is not a key of a token file; the keys are tokens, service_accounts, identities and %s",
+			d.addError(p.key, "%s is not a key of a token file; the keys are tokens, service_accounts, identities and %s",
 				quoted(p.key.Value), addUpKey)
 		}
 	}
-	if len(d.faults) == 0 {
-		d.faults = disagreements(doc.entries)
+	if len(d.errs) == 0 {
+		d.errs = findConflicts(doc.entries)
 	}
-	return doc, d.faults
+	return doc, d.errs
 }
 
-func (d *decoder) entries(list *yaml.Node) []entry {
+func (d *decoder) readEntries(list *yaml.Node) []entry {
 	if isNull(list) {
 		return nil
 	}
 	if list.Kind != yaml.SequenceNode {
-		d.fault(list, "tokens must be a list; `coordsvc token new` adds entries to it")
+		d.addError(list, "tokens must be a list; `coordsvc token new` adds entries to it")
 		return nil
 	}
 	entries := make([]entry, 0, len(list.Content))
 	for i, node := range list.Content {
 		d.subject = fmt.Sprintf("token %d%s: ", i+1, nameOf(node))
-		entries = append(entries, d.entry(node))
+		entries = append(entries, d.readEntry(node))
 		d.subject = ""
 	}
 	return entries
 }
 
 // entry reads one token of the list.
-func (d *decoder) entry(node *yaml.Node) entry {
+func (d *decoder) readEntry(node *yaml.Node) entry {
 	e := entry{line: node.Line}
 	fields := map[string]*yaml.Node{}
 	for _, p := range d.mapping(node, "must be a mapping of keys to values, as `coordsvc token new` writes it") {
@@ -148,25 +148,25 @@ func (d *decoder) entry(node *yaml.Node) entry {
 	}
 	for _, key := range []string{"id", "name", "scope", "hash", "created_at"} {
 		if fields[key] == nil && resolved(node).Kind == yaml.MappingNode {
-			d.fault(node, "%s is missing; `coordsvc token new` writes whole entries", key)
+			d.addError(node, "%s is missing; `coordsvc token new` writes whole entries", key)
 		}
 	}
-	d.flaws(e.Principal, fields)
+	d.validate(e.Principal, fields)
 	return e
 }
 
 // flaws reports those of a principal at the lines of its fields.
-func (d *decoder) flaws(p Principal, fields map[string]*yaml.Node) {
-	for _, f := range p.flaws() {
-		if at := fields[f.key]; at != nil && !d.faulty(at) {
-			d.fault(at, "%s: %s", f.key, f.detail)
+func (d *decoder) validate(p Principal, fields map[string]*yaml.Node) {
+	for _, f := range p.validate() {
+		if at := fields[f.key]; at != nil && !d.hasError(at) {
+			d.addError(at, "%s: %s", f.key, f.detail)
 		}
 	}
 }
 
 // faulty reports whether a line already has a fault, so that one mistake is not reported twice.
-func (d *decoder) faulty(node *yaml.Node) bool {
-	for _, f := range d.faults {
+func (d *decoder) hasError(node *yaml.Node) bool {
+	for _, f := range d.errs {
 		if f.line == node.Line {
 			return true
 		}
@@ -175,7 +175,7 @@ func (d *decoder) faulty(node *yaml.Node) bool {
 }
 
 func (d *decoder) field(e *entry, key, value *yaml.Node) {
-	if d.right(&e.Principal, key, value) {
+	if d.readCommonField(&e.Principal, key, value) {
 		return
 	}
 	switch key.Value {
@@ -183,32 +183,32 @@ func (d *decoder) field(e *entry, key, value *yaml.Node) {
 		e.id = d.text("id", value)
 		e.Origin = parseOrigin(value.LineComment)
 		if !validID(e.id) {
-			d.fault(value, "id must be %d characters of %s, as in the token behind %s", idLength, alphabet, prefix)
+			d.addError(value, "id must be %d characters of %s, as in the token behind %s", idLength, alphabet, prefix)
 		}
 	case "name":
 		e.Name = d.text("name", value)
 	case "instances":
 		e.Instances = d.texts("instances", value)
 	case "hash":
-		d.hash(e, value)
+		d.readHash(e, value)
 	case "created_at":
 		var err error
 		if e.CreatedAt, err = time.Parse(time.RFC3339, d.text("created_at", value)); err != nil {
-			d.fault(value, "created_at must be a time such as 2026-01-02T03:04:05Z")
+			d.addError(value, "created_at must be a time such as 2026-01-02T03:04:05Z")
 		}
 	case "expires_at":
 		var err error
 		if e.ExpiresAt, err = ParseExpiry(d.text("expires_at", value)); err != nil {
-			d.fault(value, "expires_at %v", err)
+			d.addError(value, "expires_at %v", err)
 		}
 	default:
-		d.fault(key, "%s is not a key of a token; the keys are id, name, scope, groups, instances, hash, created_at, "+
+		d.addError(key, "%s is not a key of a token; the keys are id, name, scope, groups, instances, hash, created_at, "+
 			"expires_at, group_patterns and rate_limit", quoted(key.Value))
 	}
 }
 
 // right reads one of the keys that every kind of entry has. It returns false for any other key.
-func (d *decoder) right(p *Principal, key, value *yaml.Node) bool {
+func (d *decoder) readCommonField(p *Principal, key, value *yaml.Node) bool {
 	switch key.Value {
 	case "scope":
 		p.Scope = Scope(d.text(key.Value, value))
@@ -227,43 +227,43 @@ func (d *decoder) right(p *Principal, key, value *yaml.Node) bool {
 func (d *decoder) rateLimit(value *yaml.Node) int {
 	limit, err := ParseRateLimit(d.text("rate_limit", value))
 	if err != nil {
-		d.fault(value, "rate_limit %v", err)
+		d.addError(value, "rate_limit %v", err)
 	}
 	return limit
 }
 
 // hash never puts the value into an error, because it may be a token that was pasted by mistake.
-func (d *decoder) hash(e *entry, value *yaml.Node) {
+func (d *decoder) readHash(e *entry, value *yaml.Node) {
 	digits, found := strings.CutPrefix(d.text("hash", value), "sha256:")
 	sum, err := hex.DecodeString(digits)
 	if !found || err != nil || len(sum) != len(e.hash) {
-		d.fault(value, "hash must be sha256: and %d hexadecimal digits, the SHA-256 of the token", 2*len(e.hash))
+		d.addError(value, "hash must be sha256: and %d hexadecimal digits, the SHA-256 of the token", 2*len(e.hash))
 		return
 	}
 	e.hash = hash(sum)
 }
 
 // disagreements finds the conflicts between entries that are each valid by themselves.
-func disagreements(entries []entry) []fault {
-	var faults []fault
+func findConflicts(entries []entry) []lineError {
+	var faults []lineError
 	byID := map[string]int{}
 	byName := map[string]int{}
 	for i, e := range entries {
 		if j, found := byID[e.id]; found {
-			faults = append(faults, fault{
+			faults = append(faults, lineError{
 				e.line,
 				fmt.Sprintf("%s and %s have the same id %q; remove one, or replace one with `coordsvc token new`",
-					entries[j].place(j), e.place(i), e.id),
+					entries[j].label(j), e.label(i), e.id),
 			})
 		}
 		byID[e.id] = i
 		j, found := byName[e.Name]
 		if found && !e.SameRights(entries[j].Principal) {
-			faults = append(faults, fault{
+			faults = append(faults, lineError{
 				e.line,
 				fmt.Sprintf("%s and %s have one name but differ in scope, groups or instances; "+
 					"tokens of one name are one principal: make them equal, or give one another name",
-					entries[j].place(j), e.place(i)),
+					entries[j].label(j), e.label(i)),
 			})
 		}
 		if !found {
@@ -274,7 +274,7 @@ func disagreements(entries []entry) []fault {
 }
 
 // place returns the name of the entry at an index, for error messages.
-func (e entry) place(index int) string {
+func (e entry) label(index int) string {
 	if e.line == 0 {
 		return fmt.Sprintf("the new token (%s)", quoted(e.Name))
 	}

@@ -13,7 +13,7 @@ type pair struct{ key, value *yaml.Node }
 func (d *decoder) mapping(node *yaml.Node, right string) []pair {
 	mapping := resolved(node)
 	if mapping.Kind != yaml.MappingNode {
-		d.fault(node, "%s", right)
+		d.addError(node, "%s", right)
 		return nil
 	}
 	var pairs []pair
@@ -22,7 +22,7 @@ func (d *decoder) mapping(node *yaml.Node, right string) []pair {
 		key := mapping.Content[i]
 		value := resolved(mapping.Content[i+1])
 		if seen[key.Value] {
-			d.fault(key, "%s appears twice; keep one", quoted(key.Value))
+			d.addError(key, "%s appears twice; keep one", quoted(key.Value))
 			continue
 		}
 		seen[key.Value] = true
@@ -53,9 +53,9 @@ func nameOf(node *yaml.Node) string {
 func (d *decoder) text(key string, node *yaml.Node) string {
 	switch {
 	case isNull(node):
-		d.fault(node, "%s has no value; give it one", key)
+		d.addError(node, "%s has no value; give it one", key)
 	case node.Kind != yaml.ScalarNode || node.ShortTag() == "!!binary":
-		d.fault(node, "%s must be a plain value", key)
+		d.addError(node, "%s must be a plain value", key)
 	default:
 		return node.Value
 	}
@@ -65,7 +65,7 @@ func (d *decoder) text(key string, node *yaml.Node) string {
 // texts reads a list. It refuses an empty one, which looks like "none", although a missing list means "all".
 func (d *decoder) texts(key string, node *yaml.Node) []string {
 	if node.Kind != yaml.SequenceNode || len(node.Content) == 0 {
-		d.fault(node, "%s must be a list with at least one item; leave it out for all", key)
+		d.addError(node, "%s must be a list with at least one item; leave it out for all", key)
 		return nil
 	}
 	items := make([]string, len(node.Content))
@@ -83,7 +83,7 @@ func readList[E any](d *decoder, list pair, noun string, read func(*yaml.Node) (
 		return nil
 	}
 	if list.value.Kind != yaml.SequenceNode {
-		d.fault(list.value, "%s must be a list", list.key.Value)
+		d.addError(list.value, "%s must be a list", list.key.Value)
 		return nil
 	}
 	lines := map[string]int{}
@@ -91,7 +91,7 @@ func readList[E any](d *decoder, list pair, noun string, read func(*yaml.Node) (
 		d.subject = fmt.Sprintf("%s %d: ", noun, i+1)
 		e, key := read(node)
 		if line, twice := lines[key]; twice {
-			d.fault(node, "%s is in line %d too; keep one", quoted(key), line)
+			d.addError(node, "%s is in line %d too; keep one", quoted(key), line)
 		}
 		lines[key] = node.Line
 		all = append(all, e)
@@ -103,14 +103,14 @@ func readList[E any](d *decoder, list pair, noun string, read func(*yaml.Node) (
 func (d *decoder) require(node *yaml.Node, fields map[string]*yaml.Node, keys ...string) {
 	for _, key := range keys {
 		if fields[key] == nil && resolved(node).Kind == yaml.MappingNode {
-			d.fault(node, "%s is missing", key)
+			d.addError(node, "%s is missing", key)
 		}
 	}
 }
 
-func (d *decoder) truth(p pair) (is bool) {
+func (d *decoder) readBool(p pair) (is bool) {
 	if isNull(p.value) || p.value.Decode(&is) != nil {
-		d.fault(p.value, "%s must be true or false", p.key.Value)
+		d.addError(p.value, "%s must be true or false", p.key.Value)
 	}
 	return is
 }

@@ -22,7 +22,7 @@ func ParseExpiry(text string) (time.Time, error) {
 func (e Entry) Expired(now time.Time) bool { return !e.ExpiresAt.IsZero() && !now.Before(e.ExpiresAt) }
 
 // inForce reads the clock only for a token that expires, because each heartbeat comes by here.
-func (f *File) inForce(e Entry, known bool) (Principal, bool) {
+func (f *File) unlessExpired(e Entry, known bool) (Principal, bool) {
 	if !known || !e.ExpiresAt.IsZero() && e.Expired(f.options.Now()) {
 		return Principal{}, false
 	}

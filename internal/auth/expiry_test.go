@@ -32,7 +32,7 @@ func TestVerify_RefusesATokenFromItsExpiryOn(t *testing.T) {
 		now = c.at
 		_, verified := f.Verify(token)
 		_, inSession := f.Lookup(id)
-		onBus := f.SpeaksFor("ann", "g", "w") == nil
+		onBus := f.AuthorizeBrokerUser("ann", "g", "w") == nil
 		assert.Equal(t, []bool{c.valid, c.valid, c.valid}, []bool{verified, inSession, onBus}, c.at)
 		f.warnOfExpiries()
 		assert.Equal(t, c.soon, strings.Count(log.String(), "token expires soon"), c.at)
@@ -41,7 +41,7 @@ func TestVerify_RefusesATokenFromItsExpiryOn(t *testing.T) {
 	_, err = Append(path, Entry{Principal: Principal{Name: "ann", Scope: Operator}, ExpiresAt: end.Add(time.Hour)})
 	require.NoError(t, err)
 	f.poll()
-	assert.NoError(t, f.SpeaksFor("ann", "g", "w"), "a name is in force while one of its tokens is")
+	assert.NoError(t, f.AuthorizeBrokerUser("ann", "g", "w"), "a name is in force while one of its tokens is")
 }
 
 func TestLoad_ReadsExpiryAndRateLimitAsPeopleTypeThem(t *testing.T) {

@@ -37,7 +37,7 @@ type File struct {
 	// Only Run uses these fields, which describe the file at its last check. seen is nil if the file could not be read.
 	seen   os.FileInfo
 	readAt time.Time
-	digest hash // of the content in force
+	digest hash // of the content in use
 	// warned has the last warning about each token's expiry, by its id.
 	warned map[string]string
 }
@@ -66,13 +66,13 @@ func Open(o Options) (*File, error) {
 	if err != nil {
 		return nil, err
 	}
-	f.adopt(content, tokens)
+	f.activate(content, tokens)
 	return f, nil
 }
 
 // Verify returns the principal of a token in the current version of the file. It never blocks.
 func (f *File) Verify(token string) (Principal, bool) {
-	return f.inForce(f.current.Load().tokens.Verify(token))
+	return f.unlessExpired(f.current.Load().tokens.Verify(token))
 }
 
 // Identify implements TokenSource.
@@ -125,7 +125,7 @@ func (f *File) poll() {
 	case err != nil:
 		// Told already.
 	case now.problem != "" || f.digest != sha256.Sum256(content) || !slices.Equal(tokens.warnings, now.tokens.warnings):
-		f.adopt(content, tokens)
+		f.activate(content, tokens)
 	}
 }
 
@@ -138,7 +138,7 @@ func (f *File) unchanged(info os.FileInfo) bool {
 // load reads the file and remembers the state that it had.
 func (f *File) load() ([]byte, *Tokens, error) {
 	readAt := f.options.Now()
-	content, info, err := read(f.options.Path)
+	content, info, err := readFile(f.options.Path)
 	f.seen = info
 	f.readAt = readAt
 	if err == nil && f.options.Admin != "" {
@@ -152,7 +152,7 @@ func (f *File) load() ([]byte, *Tokens, error) {
 }
 
 // adopt puts a version into force.
-func (f *File) adopt(content []byte, tokens *Tokens) {
+func (f *File) activate(content []byte, tokens *Tokens) {
 	for _, warning := range tokens.warnings {
 		if !slices.Contains(f.current.Load().tokens.warnings, warning) {
 			f.options.Logger.Warn("token file has warnings", "path", f.options.Path, "warning", warning)

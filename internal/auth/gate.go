@@ -108,17 +108,17 @@ func (g *Gate) Login(w http.ResponseWriter, r *http.Request, token string) (Prin
 	if _, err := g.opts.Tokens.Identify(token); err != nil {
 		return Principal{}, ErrRefused
 	}
-	return g.Begin(w, r, id)
+	return g.BeginSession(w, r, id)
 }
 
 // Begin is Login for a caller who has proved an id that the TokenSource can look up. The id has no dot.
-func (g *Gate) Begin(w http.ResponseWriter, r *http.Request, id string) (Principal, error) {
+func (g *Gate) BeginSession(w http.ResponseWriter, r *http.Request, id string) (Principal, error) {
 	p, known := g.opts.Tokens.Lookup(id)
 	if !known {
 		return Principal{}, ErrRefused
 	}
 	now := g.opts.Now()
-	return p, g.give(w, r, session{id: id, began: now, used: now, nonce: rand.Text()})
+	return p, g.setCookie(w, r, session{id: id, began: now, used: now, nonce: rand.Text()})
 }
 
 // renewAfter is how old a session's last use may be before the cookie is written anew.
@@ -133,7 +133,7 @@ func (g *Gate) Renew(w http.ResponseWriter, r *http.Request) {
 	}
 	s.used = now
 	// The session holds all the same until it is idle for too long.
-	_ = g.give(w, r, s)
+	_ = g.setCookie(w, r, s)
 }
 
 // Logout revokes the session, including copies of its cookie, and deletes the cookie. After an error, the browser keeps
@@ -152,7 +152,7 @@ func (g *Gate) Logout(w http.ResponseWriter, r *http.Request) error {
 	return nil
 }
 
-func (g *Gate) give(w http.ResponseWriter, r *http.Request, s session) error {
+func (g *Gate) setCookie(w http.ResponseWriter, r *http.Request, s session) error {
 	key, err := g.opts.Key(r.Context())
 	if err != nil {
 		return fmt.Errorf("sign the session: %w", err)

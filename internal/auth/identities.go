@@ -61,35 +61,35 @@ func IssuerName(text string) string {
 }
 
 // identity reads one entry of the list identities.
-func (d *decoder) identity(node *yaml.Node) (id Identity, key string) {
+func (d *decoder) readIdentity(node *yaml.Node) (id Identity, key string) {
 	fields := map[string]*yaml.Node{}
 	for _, p := range d.mapping(node, "must be a mapping with the keys claims and scope") {
 		fields[p.key.Value] = p.value
-		if d.right(&id.Principal, p.key, p.value) {
+		if d.readCommonField(&id.Principal, p.key, p.value) {
 			continue
 		}
 		switch p.key.Value {
 		case "issuer":
 			id.Issuer = IssuerName(d.text("issuer", p.value))
 			if err := CheckIssuerURL(id.Issuer); err != nil {
-				d.fault(p.value, "issuer %v", err)
+				d.addError(p.value, "issuer %v", err)
 			}
 		case "audience":
 			id.Audience = d.text("audience", p.value)
 		case "claims":
 			id.Claims = d.claims(p.value)
 		default:
-			d.fault(p.key, "%s is not a key of an identity; the keys are issuer, audience, claims, scope, groups, "+
+			d.addError(p.key, "%s is not a key of an identity; the keys are issuer, audience, claims, scope, groups, "+
 				"group_patterns and rate_limit", quoted(p.key.Value))
 		}
 	}
 	d.require(node, fields, "claims", "scope")
 	if id.Issuer != "" && id.Audience == "" {
-		d.fault(node, "audience is missing; without it, the issuer's tokens for other services would pass")
+		d.addError(node, "audience is missing; without it, the issuer's tokens for other services would pass")
 	}
-	d.flaws(id.Principal, fields)
+	d.validate(id.Principal, fields)
 	conditions := strings.Join(id.Conditions(), " ")
-	id.Name = strings.ToValidUTF8(conditions[:min(len(conditions), maxText)], "")
+	id.Name = strings.ToValidUTF8(conditions[:min(len(conditions), maxTextBytes)], "")
 	id.Key = Fingerprint(fmt.Appendf(nil, "%q %q %q", id.Issuer, id.Audience, id.Claims))[:12]
 	return id, conditions + " as " + string(id.Scope)
 }
@@ -104,8 +104,8 @@ func (d *decoder) claims(node *yaml.Node) map[string][]string {
 			claims[p.key.Value] = []string{d.text(p.key.Value, p.value)}
 		}
 	}
-	if len(claims) == 0 && !d.faulty(node) {
-		d.fault(node, right)
+	if len(claims) == 0 && !d.hasError(node) {
+		d.addError(node, right)
 	}
 	return claims
 }

@@ -12,14 +12,14 @@ func ID(token string) (string, bool) { return idOf(token) }
 // verified earlier is still in the file, and what it may do now.
 func (f *File) Lookup(id string) (Principal, bool) {
 	e, known := f.current.Load().tokens.byID[id]
-	return f.inForce(e.Entry, known)
+	return f.unlessExpired(e.Entry, known)
 }
 
 // SpeaksFor returns why a broker's user may not act as an instance, or nil. The broker has authenticated the user. The
 // tokens of the same name only lend it their rights.
-func (f *File) SpeaksFor(user, group, instance string) error {
+func (f *File) AuthorizeBrokerUser(user, group, instance string) error {
 	e, known := f.current.Load().tokens.byName[user]
-	p, known := f.inForce(e, known)
+	p, known := f.unlessExpired(e, known)
 	switch {
 	case user == "":
 		return errors.New("the message has no user-id")

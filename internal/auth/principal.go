@@ -131,16 +131,16 @@ const (
 func RefusalReasons() []string { return []string{RefusedUnknown, RefusedScope, RefusedBinding} }
 
 // key is where a context keeps its principal.
-type key struct{}
+type contextKey struct{}
 
 // With returns a context that carries the principal.
 func With(ctx context.Context, p Principal) context.Context {
-	return context.WithValue(ctx, key{}, p)
+	return context.WithValue(ctx, contextKey{}, p)
 }
 
 // From returns the principal that the context carries, or else the zero Principal, which has no rights.
 func From(ctx context.Context) Principal {
-	p, _ := ctx.Value(key{}).(Principal)
+	p, _ := ctx.Value(contextKey{}).(Principal)
 	return p
 }
 

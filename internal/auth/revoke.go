@@ -11,12 +11,12 @@ import (
 // Revoke removes the tokens of a name from a file, and returns their number. With keepNewest, the one that was created
 // last stays. The rest of the file stays as it is. An *InvalidError says why nothing was removed.
 func Revoke(path, name string, keepNewest bool) (revoked int, err error) {
-	err = replace(path, func(old []byte) ([]byte, error) {
+	err = rewriteFile(path, func(old []byte) ([]byte, error) {
 		refuse := func(format string, args ...any) ([]byte, error) {
-			return nil, invalid(path, []fault{{detail: fmt.Sprintf(format, args...)}})
+			return nil, newInvalidError(path, []lineError{{detail: fmt.Sprintf(format, args...)}})
 		}
 		doc, faults := decode(old)
-		if err := invalid(path, faults); err != nil {
+		if err := newInvalidError(path, faults); err != nil {
 			return nil, err
 		}
 		named := slices.DeleteFunc(slices.Clone(doc.entries), func(e entry) bool { return e.Name != name })

@@ -40,7 +40,7 @@ func filter(entries []Principal, keep func(Principal) bool) []Principal {
 // union has the groups of all entries. Its scope is that of an entry for all groups, or else the last and lowest.
 func union(entries []Principal) (sum Principal) {
 	for _, e := range entries {
-		if !e.Team().Bound() {
+		if !e.Team().Restricted() {
 			return e
 		}
 		sum.Scope = e.Scope

@@ -48,10 +48,10 @@ func validID(id string) bool {
 }
 
 // secret matches anything that looks like a token or its hash, or like a part of one.
-var secret = regexp.MustCompile(`(?i)coordsvc_[0-9a-z]{8}_[0-9a-z]+|[0-9a-z]{40,}`)
+var secretPattern = regexp.MustCompile(`(?i)coordsvc_[0-9a-z]{8}_[0-9a-z]+|[0-9a-z]{40,}`)
 
 // redacted is the text without anything that looks like a token or a hash. Errors quote what people wrote, and people
 // paste tokens where they do not belong.
 func redacted(text string) string {
-	return secret.ReplaceAllString(text, "(redacted)")
+	return secretPattern.ReplaceAllString(text, "(redacted)")
 }

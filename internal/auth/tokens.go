@@ -16,7 +16,7 @@ import (
 )
 
 // maxFile limits the size of a token file.
-const maxFile = 16 << 20
+const maxFileBytes = 16 << 20
 
 // Entry is one token of a file as people may see it: without its id and its hash.
 type Entry struct {
@@ -46,7 +46,7 @@ type Tokens struct {
 // Load reads a token file. An *InvalidError lists the faults of its content. A file without a token is refused, because
 // it would lock out every caller.
 func Load(path string) (*Tokens, error) {
-	content, info, err := read(path)
+	content, info, err := readFile(path)
 	if err != nil {
 		return nil, err
 	}
@@ -54,7 +54,7 @@ func Load(path string) (*Tokens, error) {
 }
 
 // read returns a file's content and its state before that was read: a later change shows as another state.
-func read(path string) ([]byte, os.FileInfo, error) {
+func readFile(path string) ([]byte, os.FileInfo, error) {
 	info, err := os.Stat(path)
 	if err != nil {
 		return nil, nil, fmt.Errorf("token file: %w", err)
@@ -67,12 +67,14 @@ func read(path string) ([]byte, os.FileInfo, error) {
 		return nil, nil, fmt.Errorf("token file: %w", err)
 	}
 	info, statErr := file.Stat()
-	content, readErr := io.ReadAll(io.LimitReader(file, maxFile+1))
+	content, readErr := io.ReadAll(io.LimitReader(file, maxFileBytes+1))
 	if err := errors.Join(statErr, readErr, file.Close()); err != nil {
 		return nil, nil, fmt.Errorf("token file: %w", err)
 	}
-	if len(content) > maxFile {
-		return nil, nil, &InvalidError{fmt.Sprintf("%s: has more than %d bytes; is it a token file?", path, maxFile)}
+	if len(content) > maxFileBytes {
+		return nil, nil, &InvalidError{
+			fmt.Sprintf("%s: has more than %d bytes; is it a token file?", path, maxFileBytes),
+		}
 	}
 	return content, info, nil
 }
@@ -80,14 +82,14 @@ func read(path string) ([]byte, os.FileInfo, error) {
 func parse(path string, content []byte, info os.FileInfo) (*Tokens, error) {
 	doc, faults := decode(content)
 	if len(faults) == 0 && doc.empty() {
-		faults = []fault{
+		faults = []lineError{
 			{
 				detail: "holds no token, so every caller would be refused; add one with `coordsvc token new --auth-file " +
 					path + "`",
 			},
 		}
 	}
-	if err := invalid(path, faults); err != nil {
+	if err := newInvalidError(path, faults); err != nil {
 		return nil, err
 	}
 	t := &Tokens{
@@ -124,7 +126,7 @@ func (t *Tokens) Verify(token string) (Entry, bool) {
 		return Entry{}, false
 	}
 	e, known := t.byID[id]     // an unknown id compares with a hash of zeros
-	var text [tokenLength]byte // on the stack: each heartbeat comes by here
+	var text [tokenLength]byte // avoids an allocation for every heartbeat
 	copy(text[:], token)
 	sum := sha256.Sum256(text[:])
 	if same := subtle.ConstantTimeCompare(sum[:], e.hash[:]) == 1; !same || !known {

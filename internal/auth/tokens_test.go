@@ -249,7 +249,7 @@ func TestLoad_AFileThatCannotBeReadSaysWhy(t *testing.T) {
 	require.ErrorContains(t, err, "is not a regular file; name the file that")
 	large := filepath.Join(dir, "large")
 	require.NoError(t, os.WriteFile(large, nil, 0o600))
-	require.NoError(t, os.Truncate(large, maxFile+1))
+	require.NoError(t, os.Truncate(large, maxFileBytes+1))
 	_, err = Load(large)
 	assert.ErrorContains(t, err, "has more than 16777216 bytes")
 }
@@ -314,7 +314,7 @@ func TestVerify_OnlyTheTokenItselfVerifies(t *testing.T) {
 // what can be added to keeps what it has.
 func FuzzTokenFile(f *testing.F) {
 	for _, seed := range []string{
-		"", "tokens:\n", "tokens: []\n", header + list([2]string{}),
+		"", "tokens:\n", "tokens: []\n", fileHeader + list([2]string{}),
 		list([2]string{}, [2]string{"ab12cd34", "ab12cd35"}),
 		"tokens:\n- {id: ab12cd34, name: a, scope: admin, hash: '" + someHash +
 			"', created_at: 2026-01-02T03:04:05+01:00}",
@@ -328,17 +328,17 @@ func FuzzTokenFile(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, content []byte) {
 		doc, faults := decode(content)
-		if err := invalid("f", faults); err != nil {
+		if err := newInvalidError("f", faults); err != nil {
 			require.NotEmpty(t, err.Error())
 			require.Equal(t, redacted(err.Error()), err.Error())
 			return
 		}
 		for _, e := range doc.entries {
-			require.Empty(t, e.flaws())
+			require.Empty(t, e.validate())
 			require.True(t, validID(e.id))
 			require.NotZero(t, e.line)
 		}
-		require.Empty(t, disagreements(doc.entries))
+		require.Empty(t, findConflicts(doc.entries))
 		added := entry{
 			Entry: Entry{
 				Principal: Principal{Name: "added by fuzzing", Scope: Viewer, Groups: []string{"a b", "1"}},
@@ -346,7 +346,7 @@ func FuzzTokenFile(f *testing.F) {
 			},
 			id: "zzzzzzzz", hash: hash{1},
 		}
-		after, err := appended("f", content, added)
+		after, err := withEntry("f", content, added)
 		if err != nil {
 			var refused *InvalidError
 			require.ErrorAs(t, err, &refused)

@@ -33,7 +33,7 @@ type Receiver interface {
 	// ReceiveAssignment receives an assignment that a worker published on the reserved topic.
 	ReceiveAssignment(ctx context.Context, a model.Assignment) error
 	// ReceiveRefusal learns why a heartbeat or a shutdown notification was refused. It must not wait.
-	ReceiveRefusal(ctx context.Context, r model.MessageError)
+	ReceiveMessageError(ctx context.Context, r model.MessageError)
 	// BusUp and BusDown report that consuming (re)started or stopped.
 	BusUp()
 	BusDown(reason error)
@@ -95,7 +95,7 @@ func NewCore(o Options, b Broker) *Core {
 }
 
 // RunOnce calls run with the Outages to report to. It fails if another call is still running.
-func (c *Core) RunOnce(r Receiver, run func(*Outages)) error {
+func (c *Core) RunExclusive(r Receiver, run func(*Outages)) error {
 	if !c.running.CompareAndSwap(false, true) {
 		return errors.New("the bus is running already")
 	}

@@ -46,7 +46,7 @@ type receiver struct {
 	refusals chan model.MessageError
 }
 
-func (r receiver) ReceiveRefusal(_ context.Context, refusal model.MessageError) {
+func (r receiver) ReceiveMessageError(_ context.Context, refusal model.MessageError) {
 	if r.refusals != nil {
 		r.refusals <- refusal
 	}
@@ -66,7 +66,7 @@ func heartbeatFrom(source string, headers map[string]string) *Message {
 func commit(t *testing.T, c *Core, r Receiver, m *Message) error {
 	t.Helper()
 	outcome := make(chan error, 1)
-	c.NewCommits(r).Take(t.Context(), m, func(refusal error) { outcome <- refusal })
+	c.NewShutdownQueue(r).Enqueue(t.Context(), m, func(refusal error) { outcome <- refusal })
 	return <-outcome
 }
 
@@ -79,12 +79,12 @@ func TestNoteRefusal_NamesTheWorkerOfAnInvalidMessageIfItsSenderIsAdmitted(t *te
 		return nil
 	}
 	r := receiver{refusals: make(chan model.MessageError, 4)}
-	live := c.NewLive(r, &Outages{})
+	live := c.NewDispatcher(r, &Outages{})
 	for _, sender := range []string{"stranger", "worker"} {
 		for _, topic := range []string{model.TopicHeartbeat, model.TopicShutdown} {
 			m := &Message{Topic: topic, Sender: sender, Body: []byte("\ufeff" + `{"instance_id":7,"subscriptions":"a,b"}`)}
 			m.Open()
-			live.Take(t.Context(), m, func(error) {})
+			live.Dispatch(t.Context(), m, func(error) {})
 		}
 	}
 	require.Len(t, r.refusals, 2)
@@ -100,7 +100,7 @@ func TestCommits_AHeldNotificationHoldsUpOnlyItsOwnPeer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, _ := newTestCore(t)
 		began, committed := time.Now(), make(chan string, 3)
-		commits := c.NewCommits(receiver{shutdown: func(n model.Shutdown) error {
+		commits := c.NewShutdownQueue(receiver{shutdown: func(n model.Shutdown) error {
 			if n.Incarnation == "held" && time.Since(began) < time.Minute {
 				return model.ErrUnavailable
 			}
@@ -112,9 +112,9 @@ func TestCommits_AHeldNotificationHoldsUpOnlyItsOwnPeer(t *testing.T) {
 			strings.Replace(with(bareShutdown, `"incarnation":"other"`), `"w"`, `"v"`, 1),
 		} {
 			m := &Message{Topic: model.TopicShutdown, Body: []byte(body)}
-			commits.Take(t.Context(), m, func(refusal error) { assert.NoError(t, refusal) })
+			commits.Enqueue(t.Context(), m, func(refusal error) { assert.NoError(t, refusal) })
 		}
-		assert.False(t, commits.EndWithin(t.Context(), time.Second))
+		assert.False(t, commits.DrainWithin(t.Context(), time.Second))
 		assert.Len(t, committed, 1)
 		commits.Wait()
 		assert.Equal(t, []string{"other", "held", "behind it"}, []string{<-committed, <-committed, <-committed})
@@ -196,12 +196,12 @@ func TestLive_HoldsAShutdownWithoutHoldingItsWorkersHeartbeats(t *testing.T) {
 				return nil
 			},
 		}
-		live := c.NewLive(r, NewOutages(r))
+		live := c.NewDispatcher(r, NewOutages(r))
 		go live.Run(t.Context())
 		refuse := func(reason error) { t.Error(reason) }
-		live.Take(t.Context(), &Message{Topic: model.TopicShutdown, Body: []byte(bareShutdown)}, refuse)
+		live.Dispatch(t.Context(), &Message{Topic: model.TopicShutdown, Body: []byte(bareShutdown)}, refuse)
 		time.Sleep(8 * time.Second)
-		live.Take(t.Context(), heartbeatFrom("", nil), refuse)
+		live.Dispatch(t.Context(), heartbeatFrom("", nil), refuse)
 		time.Sleep(c.options.RetryMax)
 		assert.True(t, committed.Load())
 	})

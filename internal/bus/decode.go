@@ -12,7 +12,7 @@ import (
 )
 
 // shutdownForm is eventsource-py's to_dict form, followed by this service's keys.
-type shutdownForm struct {
+type shutdownJSON struct {
 	InstanceID           *string         `json:"instance_id"`
 	Intent               *model.Intent   `json:"intent"`
 	InitiatedAt          *string         `json:"initiated_at"`
@@ -27,7 +27,7 @@ type shutdownForm struct {
 }
 
 // assignmentForm is the same for a work assignment.
-type assignmentForm struct {
+type assignmentJSON struct {
 	TargetInstanceID *string  `json:"target_instance_id"`
 	Subscriptions    []string `json:"subscriptions"`
 	SourceInstanceID *string  `json:"source_instance_id"`
@@ -38,23 +38,23 @@ type assignmentForm struct {
 }
 
 // listForm is the assignment that carries the whole list of a worker that sends can_serve.
-type listForm struct {
-	assignmentForm
+type workListJSON struct {
+	assignmentJSON
 	TargetIncarnation string      `json:"target_incarnation"`
-	Serve             []grantForm `json:"serve"`
-	Prepare           []grantForm `json:"prepare,omitzero"`
+	Serve             []grantJSON `json:"serve"`
+	Prepare           []grantJSON `json:"prepare,omitzero"`
 	Revision          uint64      `json:"revision"`
 	WhenCutOff        string      `json:"when_cut_off"`
 }
 
-type grantForm struct {
+type grantJSON struct {
 	Subscription string         `json:"subscription"`
 	FencingToken uint64         `json:"fencing_token,omitzero"`
 	Config       jsontext.Value `json:"config,omitzero"`
 }
 
 // decodeForm reads a form and converts it. The error is a *model.InvalidError.
-func decodeForm[Form, Message any](
+func decodeJSON[Form, Message any](
 	data []byte, convert func(form *Form, wrong *wire.Fields, typos []string) Message,
 ) (none Message, _ error) {
 	var form Form
@@ -64,7 +64,7 @@ func decodeForm[Form, Message any](
 	}
 	var f wire.Fields
 	m := convert(&form, &f, typos)
-	if err := f.Err(); err != nil && typos != nil { // a required key may be among them
+	if err := f.Err(); err != nil && typos != nil { // a missing required key may be one of the misspelled ones
 		return none, fmt.Errorf("%w; %s", err, strings.Join(typos, " "))
 	} else if err != nil {
 		return none, err
@@ -82,16 +82,16 @@ func DecodeHeartbeat(data []byte) (model.Heartbeat, error) {
 }
 
 func decodeAnyHeartbeat(data []byte) (model.Heartbeat, error) {
-	return decodeForm(data, func(h *wire.Heartbeat, f *wire.Fields, typos []string) model.Heartbeat {
+	return decodeJSON(data, func(h *wire.Heartbeat, f *wire.Fields, typos []string) model.Heartbeat {
 		f.Require("/instance_id", h.InstanceID != nil)
 		f.Require("/timestamp", h.Timestamp != nil)
-		return h.Message(f, typos)
+		return h.ToModel(f, typos)
 	})
 }
 
 // DecodeShutdown reads a shutdown notification. A completion before its start is kept: it is a drain of no time.
 func DecodeShutdown(data []byte) (model.Shutdown, error) {
-	return decodeForm(data, func(n *shutdownForm, f *wire.Fields, typos []string) model.Shutdown {
+	return decodeJSON(data, func(n *shutdownJSON, f *wire.Fields, typos []string) model.Shutdown {
 		f.Require("/instance_id", n.InstanceID != nil)
 		f.Require("/intent", n.Intent != nil)
 		f.Require("/initiated_at", n.InitiatedAt != nil)
@@ -115,7 +115,7 @@ func DecodeShutdown(data []byte) (model.Shutdown, error) {
 
 // DecodeAssignment reads a work assignment.
 func DecodeAssignment(data []byte) (model.Assignment, error) {
-	return decodeForm(data, func(a *assignmentForm, f *wire.Fields, _ []string) model.Assignment {
+	return decodeJSON(data, func(a *assignmentJSON, f *wire.Fields, _ []string) model.Assignment {
 		f.Require("/target_instance_id", a.TargetInstanceID != nil)
 		f.Require("/subscriptions", a.Subscriptions != nil)
 		f.Require("/source_instance_id", a.SourceInstanceID != nil)

@@ -12,10 +12,16 @@ import (
 
 // EncodeHeartbeat writes a checked heartbeat. It omits the keys that the sender omitted.
 func EncodeHeartbeat(h model.Heartbeat) []byte {
-	return encodeForm(&wire.Heartbeat{
-		InstanceID: &h.InstanceID, Timestamp: new(wire.FormatTimestamp(h.Timestamp)), Group: namedGroup(h.Group),
-		IsLeader: h.IsLeader, LoadFactor: h.LoadFactor, Incarnation: h.Incarnation, Labels: h.Labels,
-		Subscriptions: listIf(h.HasSubscriptions, h.Subscriptions), Pending: listIf(h.HasPending, h.Pending),
+	return encodeJSON(&wire.Heartbeat{
+		InstanceID:    &h.InstanceID,
+		Timestamp:     new(wire.FormatTimestamp(h.Timestamp)),
+		Group:         groupUnlessDefault(h.Group),
+		IsLeader:      h.IsLeader,
+		LoadFactor:    h.LoadFactor,
+		Incarnation:   h.Incarnation,
+		Labels:        h.Labels,
+		Subscriptions: listIf(h.HasSubscriptions, h.Subscriptions),
+		Pending:       listIf(h.HasPending, h.Pending),
 		InFlightCount: valueIf(h.HasInFlight || h.InFlightCount != 0, h.InFlightCount),
 		Progress:      valueIf(h.HasProgress, h.Progress),
 		Transient:     h.Transient,
@@ -31,35 +37,40 @@ func EncodeShutdown(n model.Shutdown) []byte {
 	if len(n.Metadata) == 0 {
 		n.Metadata = []byte("{}")
 	}
-	return encodeForm(&shutdownForm{
+	return encodeJSON(&shutdownJSON{
 		InstanceID: &n.InstanceID, Intent: &n.Intent, InitiatedAt: new(wire.FormatTimestamp(n.InitiatedAt)),
 		ExpectedCompletionAt: new(wire.FormatTimestamp(n.ExpectedCompletionAt)), InFlightCount: &n.InFlightCount,
 		Subscriptions: listIf(n.HasSubscriptions, n.Subscriptions), Metadata: n.Metadata,
-		Group: namedGroup(n.Group), Incarnation: n.Incarnation, Finished: n.Finished, Transient: n.Transient,
+		Group: groupUnlessDefault(n.Group), Incarnation: n.Incarnation, Finished: n.Finished, Transient: n.Transient,
 	})
 }
 
 // EncodeAssignment writes a checked work assignment.
 func EncodeAssignment(a model.Assignment) []byte {
-	form := assignmentForm{
-		TargetInstanceID: &a.TargetInstanceID, Subscriptions: a.Subscriptions, SourceInstanceID: &a.SourceInstanceID,
-		AssignedAt: new(wire.FormatTimestamp(a.AssignedAt)), Priority: a.Priority, ID: a.ID, Group: namedGroup(a.Group),
+	form := assignmentJSON{
+		TargetInstanceID: &a.TargetInstanceID,
+		Subscriptions:    a.Subscriptions,
+		SourceInstanceID: &a.SourceInstanceID,
+		AssignedAt:       new(wire.FormatTimestamp(a.AssignedAt)),
+		Priority:         a.Priority,
+		ID:               a.ID,
+		Group:            groupUnlessDefault(a.Group),
 	}
 	if a.List == nil {
-		return encodeForm(&form)
+		return encodeJSON(&form)
 	}
-	list := listForm{
-		assignmentForm: form, TargetIncarnation: a.TargetIncarnation, Revision: a.List.Revision,
+	list := workListJSON{
+		assignmentJSON: form, TargetIncarnation: a.TargetIncarnation, Revision: a.List.Revision,
 		WhenCutOff: model.WhenCutOff(a.List.StopWhenCutOff),
 	}
-	list.Serve = grantForms(a.List.Grants)
-	list.Prepare = grantForms(a.List.Prepare)
-	return encodeForm(&list)
+	list.Serve = grantsJSON(a.List.Grants)
+	list.Prepare = grantsJSON(a.List.Prepare)
+	return encodeJSON(&list)
 }
 
-func grantForms(grants []model.Grant) (forms []grantForm) {
+func grantsJSON(grants []model.Grant) (forms []grantJSON) {
 	for _, g := range grants {
-		form := grantForm{Subscription: g.Subscription, FencingToken: g.Token}
+		form := grantJSON{Subscription: g.Subscription, FencingToken: g.Token}
 		if g.Config != "" {
 			form.Config = jsontext.Value(g.Config)
 		}
@@ -73,10 +84,10 @@ var encoding = json.JoinOptions( //nolint:gochecknoglobals // constant; it cache
 	jsontext.AllowInvalidUTF8(true), jsontext.AllowDuplicateNames(true), jsontext.PreserveRawStrings(true),
 )
 
-func encodeForm(form any) []byte {
+func encodeJSON(form any) []byte {
 	text, err := json.Marshal(form, encoding)
 	if err != nil {
-		panic(err) // a checked message has finite numbers, and its metadata is JSON
+		panic(err) // cannot happen: a validated message has finite numbers and valid metadata
 	}
 	return text
 }
@@ -91,7 +102,7 @@ func pythonFloat(f float64) ([]byte, error) {
 }
 
 // namedGroup omits the default, so that a reader of eventsource-py sees its own form.
-func namedGroup(group string) *string {
+func groupUnlessDefault(group string) *string {
 	return valueIf(group != "" && group != model.DefaultGroup, group)
 }
 

@@ -22,7 +22,7 @@ type event struct {
 }
 
 // envelop wraps a bare message for a source of eventsource-py, whose consumers skip whatever has no event_type header.
-func envelop(bare *Message, source string, now time.Time) *Message {
+func wrapInEvent(bare *Message, source string, now time.Time) *Message {
 	e := event{
 		EventID: uuid.NewString(), EventType: strings.TrimPrefix(bare.Topic, model.TopicPrefix+"."),
 		OccurredAt: wire.FormatTimestamp(now.UTC()), AggregateType: model.TopicPrefix, Payload: bare.Body,
@@ -30,7 +30,7 @@ func envelop(bare *Message, source string, now time.Time) *Message {
 		AggregateID: uuid.NewSHA1(uuid.NameSpaceOID, []byte(bare.Key)).String(),
 	}
 	return &Message{
-		Topic: bare.Topic, Source: source, Key: e.AggregateID, Body: encodeForm(&e),
+		Topic: bare.Topic, Source: source, Key: e.AggregateID, Body: encodeJSON(&e),
 		Headers: map[string]string{
 			"event_id": e.EventID, "event_type": e.EventType, "occurred_at": e.OccurredAt,
 			"aggregate_id": e.AggregateID, "aggregate_type": e.AggregateType,

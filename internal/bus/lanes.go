@@ -19,7 +19,7 @@ const (
 	// checksPerLimit is how often the backlog is measured within BacklogAfter.
 	checksPerLimit = 5
 	// floodAt is how often a waiting heartbeat must be replaced to count as a flood. No normal worker comes near it.
-	floodAt = 20
+	floodThreshold = 20
 )
 
 // LaneOptions configures NewLanes. All are required.
@@ -149,7 +149,7 @@ func (l *Lanes) PushNewest(ctx context.Context, key, sender string, size int, ha
 	}
 	old := l.lanes[maphash.String(l.seed, key)%laneCount].add(j)
 	l.room.Release(old.bytes)
-	if old.replaced == floodAt {
+	if old.replaced == floodThreshold {
 		l.options.OnFlood(sender)
 	}
 }
@@ -161,7 +161,7 @@ func (l *Lanes) Run(ctx context.Context) {
 	for i := range l.lanes {
 		working.Go(func() { l.work(ctx, &l.lanes[i]) })
 	}
-	l.watch(ctx)
+	l.monitorBacklog(ctx)
 }
 
 func (l *Lanes) work(ctx context.Context, own *lane) {
@@ -185,7 +185,7 @@ func (l *Lanes) work(ctx context.Context, own *lane) {
 }
 
 // watch reports when a backlog begins and ends. While the lanes are full, more messages wait unseen in the broker.
-func (l *Lanes) watch(ctx context.Context) {
+func (l *Lanes) monitorBacklog(ctx context.Context) {
 	every := max(l.options.BacklogAfter/checksPerLimit, time.Millisecond)
 	ticker := time.NewTicker(every)
 	defer ticker.Stop()

@@ -85,7 +85,7 @@ func mayHave(body []byte, key string) bool { return bytes.Contains(body, []byte(
 func unwrap(body []byte) []byte {
 	keys := [...]string{"payload", "data", "event_data", "message", "notification"}
 	if bytes.HasPrefix(body, []byte(`{"instance_id":"`)) || bytes.HasPrefix(body, []byte(`{"instance_id": "`)) {
-		return body // most messages
+		return body // the common case
 	}
 	if !slices.ContainsFunc(keys[:], func(key string) bool { return mayHave(body, key) }) {
 		return body

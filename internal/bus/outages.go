@@ -20,13 +20,13 @@ type Outages struct {
 }
 
 // faultFollower is a receiver that wants the later reasons of an outage too. The first is often only an EOF.
-type faultFollower interface{ BusStillDown(reason error) }
+type outageUpdateReceiver interface{ BusStillDown(reason error) }
 
 // NewOutages reports nothing until the first attempt to connect has ended.
 func NewOutages(r Receiver) *Outages { return &Outages{receiver: r, lost: ErrNotYet} }
 
 // Consuming reports that a connection works.
-func (o *Outages) Consuming() {
+func (o *Outages) Connected() {
 	o.updateAndReport(func() {
 		o.tried = true
 		o.lost = nil
@@ -35,7 +35,7 @@ func (o *Outages) Consuming() {
 }
 
 // Gone reports that a connection has ended, or an attempt has failed.
-func (o *Outages) Gone(reason error) {
+func (o *Outages) Disconnected(reason error) {
 	o.updateAndReport(func() {
 		o.tried = true
 		o.lost = reason
@@ -73,7 +73,7 @@ func (o *Outages) updateAndReport(change func()) {
 		return
 	}
 	if o.reported && up == o.up {
-		if r, follows := o.receiver.(faultFollower); follows && !up {
+		if r, follows := o.receiver.(outageUpdateReceiver); follows && !up {
 			r.BusStillDown(reason)
 		}
 		return

@@ -24,40 +24,46 @@ func TestOutages_TheReceiverHearsOfEdgesOnly(t *testing.T) {
 		want  []string
 	}{
 		"nothing was tried": {func(p *Outages) { p.Blocked(memory); p.Blocked(nil) }, nil},
-		"it comes at once":  {func(p *Outages) { p.Consuming() }, []string{"up"}},
+		"it comes at once":  {func(p *Outages) { p.Connected() }, []string{"up"}},
 		"it is away at the start": {
-			func(p *Outages) { p.Gone(gone); p.Gone(gone); p.Consuming() }, []string{"gone", "up"},
+			func(p *Outages) { p.Disconnected(gone); p.Disconnected(gone); p.Connected() }, []string{"gone", "up"},
 		},
 		"it goes and comes": {
-			func(p *Outages) { p.Consuming(); p.Gone(gone); p.Gone(gone); p.Consuming() },
+			func(p *Outages) { p.Connected(); p.Disconnected(gone); p.Disconnected(gone); p.Connected() },
 			[]string{"up", "gone", "up"},
 		},
 		"publishers are blocked": {
-			func(p *Outages) { p.Consuming(); p.Blocked(memory); p.Blocked(disk); p.Blocked(nil) },
+			func(p *Outages) { p.Connected(); p.Blocked(memory); p.Blocked(disk); p.Blocked(nil) },
 			[]string{"up", "memory", "up"},
 		},
 		"blocked before it consumes": {
-			func(p *Outages) { p.Blocked(memory); p.Consuming(); p.Blocked(nil) },
+			func(p *Outages) { p.Blocked(memory); p.Connected(); p.Blocked(nil) },
 			[]string{"memory", "up"},
 		},
 		"it goes while it blocks": {
-			func(p *Outages) { p.Consuming(); p.Blocked(memory); p.Gone(gone); p.Blocked(nil); p.Consuming() },
+			func(p *Outages) {
+				p.Connected()
+				p.Blocked(memory)
+				p.Disconnected(gone)
+				p.Blocked(nil)
+				p.Connected()
+			},
 			[]string{"up", "memory", "up"},
 		},
 		"a backlog comes and goes": {
-			func(p *Outages) { p.Consuming(); p.setBacklog(true); p.setBacklog(false) },
+			func(p *Outages) { p.Connected(); p.setBacklog(true); p.setBacklog(false) },
 			[]string{"up", errBacklog.Error(), "up"},
 		},
 		"a backlog ends with its connection": {
-			func(p *Outages) { p.Consuming(); p.setBacklog(true); p.Gone(gone); p.Consuming() },
+			func(p *Outages) { p.Connected(); p.setBacklog(true); p.Disconnected(gone); p.Connected() },
 			[]string{"up", errBacklog.Error(), "up"},
 		},
 		"the first attempt hangs": {
-			func(p *Outages) { p.reportSlowConnect(); p.Consuming() }, []string{ErrNotYet.Error(), "up"},
+			func(p *Outages) { p.reportSlowConnect(); p.Connected() }, []string{ErrNotYet.Error(), "up"},
 		},
-		"the first attempt was in time": {func(p *Outages) { p.Consuming(); p.reportSlowConnect() }, []string{"up"}},
+		"the first attempt was in time": {func(p *Outages) { p.Connected(); p.reportSlowConnect() }, []string{"up"}},
 		"a stop is no loss": {
-			func(p *Outages) { p.Consuming(); p.Blocked(memory); p.End(); p.Blocked(nil); p.Gone(gone) },
+			func(p *Outages) { p.Connected(); p.Blocked(memory); p.End(); p.Blocked(nil); p.Disconnected(gone) },
 			[]string{"up", "memory"},
 		},
 	} {

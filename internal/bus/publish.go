@@ -84,7 +84,7 @@ func (c *Core) outgoing(topic string, peer model.PeerKey, body []byte) []*Messag
 	}}
 	for _, b := range c.options.Bindings {
 		if b.Replies && b.Group == peer.Group {
-			messages = append(messages, envelop(messages[0], b.Source, c.options.Now()))
+			messages = append(messages, wrapInEvent(messages[0], b.Source, c.options.Now()))
 		}
 	}
 	for _, m := range messages {

@@ -119,14 +119,14 @@ func (c *Core) read(m *Message) (incoming, error) {
 // groupOf returns the group of a message that names none.
 func (c *Core) groupOf(m *Message) string {
 	group, bound := c.groups[m.Source]
-	if !bound || m.Headers[HeaderReplica] != "" { // a replica names every group but the default one
+	if !bound || m.Headers[HeaderReplica] != "" { // replicas omit the group only if it is the default one
 		return model.DefaultGroup
 	}
 	return group
 }
 
 // noteRefusal tells the receiver of an invalid message, if its sender may speak for the worker that it names.
-func (c *Core) noteRefusal(ctx context.Context, r Receiver, m *Message, err error) {
+func (c *Core) reportInvalid(ctx context.Context, r Receiver, m *Message, err error) {
 	kinds := map[string]model.MessageKind{
 		model.TopicHeartbeat: model.MessageHeartbeat, model.TopicShutdown: model.MessageShutdown,
 	}
@@ -135,9 +135,9 @@ func (c *Core) noteRefusal(ctx context.Context, r Receiver, m *Message, err erro
 	}
 	sender := wire.SenderOf(m.Body)
 	sender.Group = cmp.Or(sender.Group, c.groupOf(m))
-	refusal, invalid := model.RefusalOf(sender, kinds[m.Topic], err)
+	refusal, invalid := model.AsMessageError(sender, kinds[m.Topic], err)
 	if invalid && (c.options.Admit == nil || c.options.Admit(m.Sender, sender.Group, sender.InstanceID) == nil) {
-		r.ReceiveRefusal(ctx, refusal)
+		r.ReceiveMessageError(ctx, refusal)
 	}
 }
 
@@ -166,7 +166,7 @@ func (c *Core) deliver(ctx context.Context, r Receiver, m *Message, in incoming)
 		}
 		setError(span, err)
 		if err != nil {
-			c.noteRefusal(ctx, r, m, err)
+			c.reportInvalid(ctx, r, m, err)
 		}
 	}()
 	switch {

@@ -9,7 +9,7 @@ import (
 )
 
 // Pause waits for half to the whole of d, so that replicas do not all come at once. It returns false if ctx has ended.
-func Pause(ctx context.Context, d time.Duration) bool {
+func SleepWithJitter(ctx context.Context, d time.Duration) bool {
 	timer := time.NewTimer(d/2 + rand.N(d/2+1)) //nolint:gosec // a pause, no secret
 	defer timer.Stop()
 	select {
@@ -20,7 +20,7 @@ func Pause(ctx context.Context, d time.Duration) bool {
 }
 
 // retries returns waits that double from RetryMin to RetryMax.
-func (c *Core) retries() *backoff.ExponentialBackOff {
+func (c *Core) newBackOff() *backoff.ExponentialBackOff {
 	return &backoff.ExponentialBackOff{
 		InitialInterval: c.options.RetryMin, MaxInterval: c.options.RetryMax, Multiplier: 2,
 	}
@@ -31,7 +31,7 @@ func (c *Core) retries() *backoff.ExponentialBackOff {
 func (c *Core) Reconnect(
 	ctx context.Context, connect func(context.Context) (worked bool, err error), ended func(error),
 ) {
-	retry := c.retries()
+	retry := c.newBackOff()
 	for ctx.Err() == nil {
 		began := time.Now()
 		worked, err := connect(ctx)
@@ -45,7 +45,7 @@ func (c *Core) Reconnect(
 			retry.Reset()
 		}
 		ended(err)
-		Pause(ctx, retry.NextBackOff())
+		SleepWithJitter(ctx, retry.NextBackOff())
 	}
 	ended(ErrStopped)
 }

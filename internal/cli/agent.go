@@ -160,7 +160,7 @@ func (f *agentFlags) run(cmd *cobra.Command, s *streams, args []string) error {
 	case err != nil:
 		return usageError("%w", err)
 	case code != 0:
-		return &exitError{code: code} // the program has said why
+		return &exitError{code: code} // the program has printed its own error
 	}
 	return nil
 }
@@ -175,14 +175,14 @@ func (f *agentFlags) fill(s *streams, args []string) error {
 	if err := f.fillList(); err != nil {
 		return err
 	}
-	if o.Managed() || o.Once || o.Worker.Capacity != 0 { // the missing mode is named later
+	if o.Managed() || o.Once || o.Worker.Capacity != 0 { // a missing mode is reported later
 		o.Worker.InstanceID = cmp.Or(o.Worker.InstanceID, client.DefaultInstanceID())
 	}
 	if o.Worker.InstanceID == "" {
 		return usageError("--instance-id is missing")
 	}
 	o.Worker.Subscriptions = slices.DeleteFunc(o.Worker.Subscriptions, func(name string) bool { return name == "" })
-	if err := cmp.Or(checkWhole("each", o.Each), checkWhole("subscriptions", o.Worker.Subscriptions),
+	if err := cmp.Or(checkNotSplit("each", o.Each), checkNotSplit("subscriptions", o.Worker.Subscriptions),
 		checkProgram(o.Each, args)); err != nil {
 		return err
 	}
@@ -199,7 +199,7 @@ func (f *agentFlags) fill(s *streams, args []string) error {
 		return err
 	}
 	var err error
-	if o.StopSignal, err = signalOf("--stop-signal", f.stopSignal); err != nil {
+	if o.StopSignal, err = parseSignal("--stop-signal", f.stopSignal); err != nil {
 		return err
 	}
 	labels, err := keyValues("label", f.labels)

@@ -39,12 +39,12 @@ func (f *agentFlags) fillList() (err error) {
 		return usageError("--all needs --list, the file from which the program reads its names")
 	}
 	o.Each = f.all
-	o.List.Reload, err = signalOf("--reload", f.reload)
+	o.List.Reload, err = parseSignal("--reload", f.reload)
 	return err
 }
 
 // signalOf takes a name with or without SIG, in any case, or a number. It returns 0 for none.
-func signalOf(flag, typed string) (syscall.Signal, error) {
+func parseSignal(flag, typed string) (syscall.Signal, error) {
 	name := strings.ToUpper(strings.TrimSpace(typed))
 	if name == "" {
 		return 0, nil

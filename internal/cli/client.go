@@ -124,7 +124,7 @@ func (r *apiError) Error() string {
 	for _, e := range r.errors {
 		fmt.Fprintf(&b, "\n  %s: %s", e.Pointer, e.Detail)
 	}
-	if refusedAs(r, "no-such-path") {
+	if isProblem(r, "no-such-path") {
 		b.WriteString("\n  Either the service is older than this command, or the path in --server is wrong.")
 	}
 	if r.status == http.StatusUnauthorized {
@@ -134,7 +134,7 @@ func (r *apiError) Error() string {
 }
 
 // again reports whether a repeat may succeed.
-func (r *apiError) again() bool {
+func (r *apiError) retryable() bool {
 	return r.status == http.StatusTooManyRequests || r.status == http.StatusBadGateway ||
 		r.status == http.StatusServiceUnavailable || r.status == http.StatusGatewayTimeout
 }
@@ -192,7 +192,7 @@ func classify(servers []string, err error) error {
 		return err
 	case errors.Is(err, errUnknownOutcome):
 		return &exitError{exitUnreachable, err}
-	case errors.As(err, &refused) && refused.again():
+	case errors.As(err, &refused) && refused.retryable():
 		return &exitError{exitUnreachable, refused}
 	case errors.As(err, &refused):
 		return &exitError{exitRefused, refused}

@@ -23,7 +23,7 @@ func configCommand(s *streams) *cobra.Command {
 			}
 			if output.json {
 				items := []map[string]string{}
-				for _, shown := range config.Shown() {
+				for _, shown := range config.Effective() {
 					items = append(
 						items,
 						map[string]string{"name": shown.Name, "value": shown.Value, "origin": shown.Origin},

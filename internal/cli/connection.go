@@ -40,7 +40,7 @@ type request struct {
 	// the command that shows the outcome.
 	checkWith string
 	// silence is how long a response's body may pause. The default is one replica's share of --timeout.
-	silence time.Duration
+	idleTimeout time.Duration
 }
 
 func (f *clientFlags) connect() (*connection, error) {
@@ -80,7 +80,7 @@ func (c *connection) retry(ctx context.Context, r request, read func(io.Reader) 
 	}
 	_, err := backoff.Retry(
 		ctx,
-		func() (struct{}, error) { return struct{}{}, c.inTurn(ctx, r, read) },
+		func() (struct{}, error) { return struct{}{}, c.tryReplicas(ctx, r, read) },
 		backoff.WithBackOff(
 			waits,
 		),
@@ -94,7 +94,7 @@ func (c *connection) retry(ctx context.Context, r request, read func(io.Reader) 
 }
 
 // inTurn begins with the replica that answered last.
-func (c *connection) inTurn(ctx context.Context, r request, read func(io.Reader) error) (err error) {
+func (c *connection) tryReplicas(ctx context.Context, r request, read func(io.Reader) error) (err error) {
 	for range c.servers {
 		err = c.attempt(ctx, c.servers[c.flags.current%len(c.servers)], r, read)
 		if _, final := errors.AsType[*backoff.PermanentError](err); err == nil || final {
@@ -129,14 +129,14 @@ func mayHaveArrived(err error) bool {
 }
 
 // watchedBody puts a timer off whenever it receives something.
-type watchedBody struct {
+type idleTimeoutReader struct {
 	io.Reader
 
 	timer   *time.Timer
 	silence time.Duration
 }
 
-func (b watchedBody) Read(p []byte) (int, error) {
+func (b idleTimeoutReader) Read(p []byte) (int, error) {
 	b.timer.Reset(b.silence)
 	defer b.timer.Stop() // a slow reader of the output is no fault of the replica
 	return b.Reader.Read(p)
@@ -153,20 +153,20 @@ func (c *connection) attempt(ctx context.Context, server string, r request, read
 		return err
 	}
 	defer resp.Body.Close()
-	body := watchedBody{resp.Body, timer, cmp.Or(r.silence, share)}
+	body := idleTimeoutReader{resp.Body, timer, cmp.Or(r.idleTimeout, share)}
 	if resp.StatusCode < http.StatusMultipleChoices {
 		c.flags.printWarnings(resp.Header)
 		return read(body)
 	}
 	text, _ := io.ReadAll(io.LimitReader(body, maxResponse)) // the status says enough
 	refused := readAPIError(resp.StatusCode, text)
-	if !refused.again() {
+	if !refused.retryable() {
 		return backoff.Permanent(refused)
 	}
 	if seconds, err := strconv.Atoi(resp.Header.Get("Retry-After")); err == nil && seconds > 0 {
 		deadline, limited := ctx.Deadline()
 		tooLong := limited && time.Until(deadline).Seconds() < float64(seconds)
-		if tooLong && refused.status == http.StatusTooManyRequests { // the timeout would hide the limit's name
+		if tooLong && refused.status == http.StatusTooManyRequests {
 			return backoff.Permanent(refused)
 		}
 		return errors.Join(refused, backoff.RetryAfter(seconds))

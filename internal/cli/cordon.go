@@ -33,7 +33,11 @@ worker keeps any subscription that no other worker can take.`,
 				return hintAtPeers(err)
 			}
 			client.printf("%s is cordoned\n", id)
-			return wait.await(cmd, client, func(ctx context.Context) error { return isEmptied(ctx, client, &before) })
+			return wait.await(
+				cmd,
+				client,
+				func(ctx context.Context) error { return checkEmptied(ctx, client, &before) },
+			)
 		},
 	}
 	cmd.Flags().StringVar(&group, "group", "", `the worker's group (default "default")`)
@@ -44,7 +48,7 @@ worker keeps any subscription that no other worker can take.`,
 }
 
 // isEmptied also waits for the successors, because a script goes on to the next worker.
-func isEmptied(ctx context.Context, client *clientFlags, before *rest.Peer) error {
+func checkEmptied(ctx context.Context, client *clientFlags, before *rest.Peer) error {
 	id := before.InstanceID
 	p, err := get[rest.Peer](ctx, client, peerPath(before.Group, id, ""))
 	switch {

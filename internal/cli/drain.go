@@ -37,7 +37,7 @@ func drainCommand(s *streams) *cobra.Command {
 			_, err = client.call(ctx, http.MethodPost, peerPath(group, id, "/directives"),
 				rest.DirectiveRequest{Type: "drain", Reason: &reason})
 			switch {
-			case refusedAs(err, "peer-leaving"):
+			case isProblem(err, "peer-leaving"):
 				client.printf("%s has announced its shutdown already\n", id)
 			case err != nil:
 				return err
@@ -45,7 +45,7 @@ func drainCommand(s *streams) *cobra.Command {
 				client.printf("%s is asked to drain\n", id)
 			}
 			return wait.await(cmd, client, func(ctx context.Context) error {
-				err := hasLeft(ctx, client, &before, notKnownToHaveEnded)
+				err := checkLeft(ctx, client, &before, notKnownToHaveEnded)
 				if err == nil {
 					client.printf("%s has left\n", id)
 				}
@@ -67,10 +67,10 @@ func notKnownToHaveEnded(p *rest.Peer) bool { return p.Overdue || isTrue(p.EndUn
 func isTrue(b *bool) bool { return b != nil && *b }
 
 // hasLeft returns nil once the process that was asked to drain has ended. mayWork judges it after its deadline.
-func hasLeft(ctx context.Context, client *clientFlags, asked *rest.Peer, mayWork func(*rest.Peer) bool) error {
+func checkLeft(ctx context.Context, client *clientFlags, asked *rest.Peer, mayWork func(*rest.Peer) bool) error {
 	p, err := get[rest.Peer](ctx, client, peerPath(asked.Group, asked.InstanceID, ""))
 	switch {
-	case notFound(err): // forgotten: there is nothing left to wait for
+	case notFound(err): // the peer was removed, so there is nothing to wait for
 		return nil
 	case err != nil:
 		return err

@@ -140,7 +140,7 @@ func printEvent(client *clientFlags, e *decoded[model.Event]) {
 	for _, part := range [][2]string{
 		{"group", d.Group},
 		{"worker", d.InstanceID},
-		{"subscriptions", firstNames(d.About())},
+		{"subscriptions", firstNames(d.SubscriptionNames())},
 		{"version", d.Version},
 		{"cause", string(d.Cause)},
 		{"reason", d.Reason},
@@ -169,7 +169,7 @@ func firstNames(names []string) string {
 }
 
 // silentStream is how long a stream may send nothing. The service sends a comment every 15 s.
-const silentStream = 40 * time.Second
+const streamIdleTimeout = 40 * time.Second
 
 // follower prints a stream of events, and resumes it after each break.
 type follower struct {
@@ -191,7 +191,7 @@ func (f *follower) run(ctx context.Context) error {
 		switch {
 		case ctx.Err() != nil: // an interrupt is how the command ends
 			return nil
-		case err != nil && !outage(err):
+		case err != nil && !isOutage(err):
 			return err
 		case err != nil && !f.away:
 			f.client.streams.warnf("%v; trying again", err)
@@ -209,7 +209,7 @@ func (f *follower) stream(ctx context.Context, c *connection) error {
 	f.filter.query.Set("last_event_id", f.position)
 	r := request{
 		method: http.MethodGet, path: "/v1/events?" + f.filter.query.Encode(), accept: "text/event-stream",
-		silence: silentStream,
+		idleTimeout: streamIdleTimeout,
 	}
 	return c.retry(ctx, r, func(body io.Reader) error {
 		f.away = false

@@ -23,7 +23,7 @@ const (
 	// exitRolloutFails means that the version is failing for which `workload wait` waited.
 	exitRolloutFails
 	// exitUnwell means that `status --check` has found something for which a person is needed.
-	exitUnwell
+	exitUnhealthy
 )
 
 // exitError has an exit code. If err is nil, the command prints no message.

@@ -16,7 +16,7 @@ import (
 
 // takeGroup lets --group stand for a command's first argument. If the service finds nothing, the command then looks
 // for a mistyped group.
-func (f *clientFlags) takeGroup(cmd *cobra.Command) {
+func (f *clientFlags) acceptGroupFlag(cmd *cobra.Command) {
 	var group string
 	cmd.Flags().StringVar(&group, "group", "", "the group, in place of the first argument")
 	check, run := cmd.Args, cmd.RunE
@@ -42,8 +42,8 @@ func (f *clientFlags) takeGroup(cmd *cobra.Command) {
 
 // registerInGroup registers the flags of a command whose first argument is a group.
 func (f *clientFlags) registerInGroup(cmd *cobra.Command) {
-	f.registerReading(cmd)
-	f.takeGroup(cmd)
+	f.registerWithOutput(cmd)
+	f.acceptGroupFlag(cmd)
 }
 
 // getOfGroup reads a group of either kind, or something below it, and returns the path that it has used. An older
@@ -51,7 +51,7 @@ func (f *clientFlags) registerInGroup(cmd *cobra.Command) {
 func getOfGroup[T any](ctx context.Context, f *clientFlags, group, below string) (_ decoded[T], path string, _ error) {
 	path = "/v1/groups/" + url.PathEscape(group) + below
 	got, err := get[decoded[T]](ctx, f, path)
-	if refusedAs(err, "no-such-path") {
+	if isProblem(err, "no-such-path") {
 		path = workloadPath(group) + below
 		got, err = get[decoded[T]](ctx, f, path)
 	}
@@ -67,7 +67,7 @@ func (f *clientFlags) hasGroup(ctx context.Context, group string) bool {
 func (f *clientFlags) lacksGroup(ctx context.Context, group string) bool {
 	peers, err := get[page[rest.Peer]](ctx, f, "/v1/peers?limit=1&group="+url.QueryEscape(group))
 	if refused, is := errors.AsType[*apiError](err); is && refused.status == http.StatusForbidden {
-		_, err = get[page[rest.Member]](ctx, f, workloadPath(group)+"/members?limit=1") // all that one scope may read
+		_, err = get[page[rest.Member]](ctx, f, workloadPath(group)+"/members?limit=1")
 		return err != nil
 	}
 	if err != nil || len(peers.Items) > 0 {

@@ -28,7 +28,7 @@ func (f *clientFlags) listByGroup(cmd *cobra.Command, list func(context.Context,
 		return list(cmd.Context(), f.groupsIn(cmd.Context(), slices.Concat(group, args)))
 	}
 	cmd.Flags().Var(&group, "group", "only these groups, as in a,b; the same as the argument")
-	f.registerReading(cmd)
+	f.registerWithOutput(cmd)
 	return cmd
 }
 

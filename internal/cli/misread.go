@@ -36,7 +36,7 @@ func (s *streams) warnOfRanges(flag string, names []string) {
 }
 
 // checkWhole refuses a list in which a comma between braces has cut a name in two.
-func checkWhole(flag string, names []string) error {
+func checkNotSplit(flag string, names []string) error {
 	unclosed := func(name string) int { return strings.Count(name, "{") - strings.Count(name, "}") }
 	for i, name := range names {
 		last := slices.IndexFunc(names[i:], func(later string) bool { return unclosed(later) < 0 })

@@ -21,7 +21,7 @@ type orphan = decoded[rest.Orphan]
 
 func orphansCommand(s *streams) *cobra.Command {
 	cmd := orphanListCommand(s, "orphans")
-	list := orphanListCommand(s, "list") // as in webhook list
+	list := orphanListCommand(s, "list") // for consistency with `webhook list`
 	list.Hidden = true
 	dismiss := orphanDismissCommand(s)
 	cmd.AddCommand(list, dismiss)
@@ -71,7 +71,7 @@ func orphanDismissCommand(s *streams) *cobra.Command {
 			for i := range chosen {
 				path := orphansPath + "/" + url.PathEscape(chosen[i].value.ID) + "/dismiss"
 				chosen[i], err = callFor[orphan](cmd.Context(), client,
-					request{method: http.MethodPost, path: path, body: rest.DismissRequest{Reason: given(reason)}})
+					request{method: http.MethodPost, path: path, body: rest.DismissRequest{Reason: nonBlank(reason)}})
 				if err != nil {
 					return fmt.Errorf("%d of %d orphans are dismissed: %w", i, len(chosen), err)
 				}
@@ -81,7 +81,7 @@ func orphanDismissCommand(s *streams) *cobra.Command {
 	}
 	cmd.Flags().Var(&group, "group", "the group; needed if several have an orphan of that name")
 	cmd.Flags().StringVar(&reason, "reason", "", "the reason, for other operators")
-	client.registerReading(cmd)
+	client.registerWithOutput(cmd)
 	return cmd
 }
 

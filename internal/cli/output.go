@@ -37,7 +37,7 @@ func (o *outputFormat) register(cmd *cobra.Command) {
 }
 
 // registerReading registers the flags of a command that prints text or JSON.
-func (f *clientFlags) registerReading(cmd *cobra.Command) {
+func (f *clientFlags) registerWithOutput(cmd *cobra.Command) {
 	f.register(cmd)
 	f.output.register(cmd)
 }
@@ -72,7 +72,7 @@ func textOr(text *string, otherwise string) string {
 }
 
 // given returns nil for a flag that is unset or blank.
-func given(text string) *string {
+func nonBlank(text string) *string {
 	text = strings.TrimSpace(text)
 	if text != "" {
 		return &text

@@ -77,7 +77,7 @@ failing · 7 status --check found a problem. The agent exits with its program's 
 	addSection(root, "Administer", webhookCommand(s), tokenCommand(s), storeCommand(s), configCommand(s),
 		healthcheckCommand(s), installCommand(s), versionCommand(s, build))
 	root.SetHelpCommandGroupID("Administer")
-	peers := workersCommand(s, "peers") // the released name
+	peers := workersCommand(s, "peers") // the name in older releases
 	peers.Hidden = true
 	root.AddCommand(peers)
 	root.AddCommand(more...)
@@ -117,7 +117,7 @@ func wrongUsage(cmd *cobra.Command, args []string, err error) error {
 	mayBeGroup := len(args) == 1 && strings.HasSuffix(cmd.Use, groupArgument)
 	if cmd.HasSubCommands() && len(args) > 0 && !mayBeGroup {
 		err = fmt.Errorf("unknown command %q for %q", args[0], cmd.CommandPath())
-		if meant := meantCommand(cmd, args[0]); meant != nil {
+		if meant := suggestCommand(cmd, args[0]); meant != nil {
 			return usageError("%w; did you mean `%s`?", err, meant.CommandPath())
 		}
 	}
@@ -126,7 +126,7 @@ func wrongUsage(cmd *cobra.Command, args []string, err error) error {
 
 // meantCommand looks at the parent's commands, and then at those beside and below them. So `show` finds
 // `workload show`, and `workload list` finds `groups`.
-func meantCommand(parent *cobra.Command, typed string) *cobra.Command {
+func suggestCommand(parent *cobra.Command, typed string) *cobra.Command {
 	candidates := slices.Concat(parent.Commands(), parent.Root().Commands())
 	for _, sub := range parent.Commands() {
 		candidates = append(candidates, sub.Commands()...)

@@ -25,7 +25,7 @@ func serveCommand(s *streams, build app.Build) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			config.Options.Settings = config.Shown()
+			config.Options.Settings = config.Effective()
 			config.Options.Build = build
 			config.Options.Warnings = config.Warnings
 			return serve(cmd.Context(), s, config.Options)
@@ -45,7 +45,7 @@ func serve(ctx context.Context, s *streams, options app.Options) error {
 	options.Level.Set(options.LogLevel)
 	defer switchLevelOnSignal(options.Level, options.LogLevel)()
 	options.OwnsProcess = true
-	if s.watched() && options.LogFormat == telemetry.LogFormatText {
+	if s.errIsTerminal() && options.LogFormat == telemetry.LogFormatText {
 		options.OnDashboard = func(url string) {
 			_, _ = fmt.Fprintf(s.err, "\n    Open the dashboard at %s\n\n", url) // the log has it too
 		}

@@ -91,7 +91,7 @@ func (n *shutdownFlags) register(cmd *cobra.Command) {
 func (n *shutdownFlags) fill(cmd *cobra.Command, message map[string]any) error {
 	message["intent"] = n.intent
 	switch {
-	case n.finished: // an older service knows only the window
+	case n.finished: // an older service needs a drain window
 		message["finished"] = true
 		message["drain_timeout_seconds"] = 0
 	case n.completionAt != "":
@@ -133,6 +133,6 @@ func (w *waitFlags) until(ctx context.Context, client *clientFlags, peer *peerFl
 		limit = time.Duration(reply.Remaining*float64(time.Second)) + 10*time.Second
 	}
 	return await(ctx, client, limit, func(ctx context.Context) error {
-		return hasLeft(ctx, client, &rest.Peer{Group: peer.group, InstanceID: peer.instanceID}, overdue)
+		return checkLeft(ctx, client, &rest.Peer{Group: peer.group, InstanceID: peer.instanceID}, overdue)
 	})
 }

@@ -36,7 +36,7 @@ func silenceAddCommand(s *streams) *cobra.Command {
 coordsvc sends the alarms that are still open.`,
 		Example: "  coordsvc silence add --group orders --instance-id 'worker-eu-*' --for 1h --reason 'new kernel'",
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if given(reason) == nil || lasts == 0 {
+			if nonBlank(reason) == nil || lasts == 0 {
 				return usageError("give --for and --reason, as in --for 1h --reason 'new kernel'")
 			}
 			for _, pattern := range []string{id, subscription} {
@@ -45,7 +45,7 @@ coordsvc sends the alarms that are still open.`,
 				}
 			}
 			body := rest.SilenceRequest{
-				InstanceID: given(id), Subscription: given(subscription), Reason: reason,
+				InstanceID: nonBlank(id), Subscription: nonBlank(subscription), Reason: reason,
 				DurationSeconds: new(lasts.Seconds()),
 			}
 			groups := client.groupsIn(cmd.Context(), group)
@@ -55,7 +55,7 @@ coordsvc sends the alarms that are still open.`,
 			}
 			var added []decoded[rest.Silence]
 			for _, group := range groups {
-				body.Group = given(group)
+				body.Group = nonBlank(group)
 				silence, err := callFor[decoded[rest.Silence]](cmd.Context(), client,
 					request{method: http.MethodPost, path: silencesPath, body: body, checkWith: "silence list"})
 				if err != nil && len(added) > 0 {
@@ -73,7 +73,7 @@ coordsvc sends the alarms that are still open.`,
 	cmd.Flags().StringVar(&subscription, "subscription", "", "only subscriptions that match this pattern")
 	parse.LengthVar(cmd.Flags(), &lasts, "for", 0, "how long it lasts, such as 1h or 2d (required)")
 	cmd.Flags().StringVar(&reason, "reason", "", "the reason, for other operators (required)")
-	client.registerReading(cmd)
+	client.registerWithOutput(cmd)
 	return cmd
 }
 
@@ -94,7 +94,7 @@ func silenceListCommand(s *streams) *cobra.Command {
 		},
 	}
 	cmd.Flags().Var(&group, "group", "only the silences that apply to these groups, as in a,b")
-	client.registerReading(cmd)
+	client.registerWithOutput(cmd)
 	return cmd
 }
 

@@ -121,7 +121,7 @@ func checkStatus(sum *rest.Summary, wanted []string) error {
 	if findings == nil {
 		return nil
 	}
-	return &exitError{exitUnwell, errors.New(strings.Join(findings, ", "))}
+	return &exitError{exitUnhealthy, errors.New(strings.Join(findings, ", "))}
 }
 
 func printStatus(ctx context.Context, client *clientFlags) (*rest.Summary, error) {

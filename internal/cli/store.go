@@ -34,7 +34,7 @@ func storeSchemaCommand(s *streams) *cobra.Command {
 }
 
 func storeCopyCommand(s *streams) *cobra.Command {
-	var copying app.Copying
+	var copying app.CopyOptions
 	flags := settings.NewFlags(s.environ)
 	flags.ManyStores = true
 	cmd := &cobra.Command{

@@ -15,7 +15,7 @@ import (
 )
 
 // backupWithin bounds a whole download. --timeout bounds the wait for its beginning, and each pause in it.
-const backupWithin = 10 * time.Minute
+const backupTimeout = 10 * time.Minute
 
 func storeBackupCommand(s *streams) *cobra.Command {
 	client := &clientFlags{streams: s}
@@ -46,7 +46,7 @@ func download(ctx context.Context, client *clientFlags, r request, read func(io.
 		return err
 	}
 	defer c.close()
-	ctx, cancel := context.WithTimeout(ctx, backupWithin)
+	ctx, cancel := context.WithTimeout(ctx, backupTimeout)
 	defer cancel()
 	return c.retry(ctx, r, read)
 }

@@ -39,7 +39,7 @@ settings instead.`,
 		},
 	}
 	cmd.Flags().StringVar(&commit, "for", "", "the release, by its heading in the changelog")
-	client.registerReading(cmd)
+	client.registerWithOutput(cmd)
 	var ofService cobra.Command
 	stopped.RegisterHidden(&ofService, "")
 	cmd.Flags().AddFlagSet(ofService.Flags()) // skips the names that the client has
@@ -57,7 +57,7 @@ func releaseOf(commit string) (app.Release, error) {
 
 func findLacks(
 	ctx context.Context, client *clientFlags, stopped *settings.Flags, release app.Release,
-) ([]app.Lack, error) {
+) ([]app.UnsupportedFeature, error) {
 	if stopped.AnyGiven() && client.server == "" {
 		config, err := client.streams.load(stopped)
 		if err != nil {
@@ -76,9 +76,9 @@ func findLacks(
 	return app.CheckBackup(ctx, b, release)
 }
 
-func printLacks(client *clientFlags, release app.Release, lacks []app.Lack) error {
-	mustGo := slices.DeleteFunc(slices.Clone(lacks), func(l app.Lack) bool { return l.Remedy == "" })
-	mayStay := slices.DeleteFunc(slices.Clone(lacks), func(l app.Lack) bool { return l.Remedy != "" })
+func printLacks(client *clientFlags, release app.Release, lacks []app.UnsupportedFeature) error {
+	mustGo := slices.DeleteFunc(slices.Clone(lacks), func(l app.UnsupportedFeature) bool { return l.Remedy == "" })
+	mayStay := slices.DeleteFunc(slices.Clone(lacks), func(l app.UnsupportedFeature) bool { return l.Remedy != "" })
 	for _, l := range slices.Concat(mustGo, mayStay) {
 		client.printf("%s lacks %s%s\n  %s\n  %s\n", release, printable(l.Name), examplesOf(l), printable(l.Effect),
 			printable(cmp.Or(l.Remedy, "It can stay.")))
@@ -90,14 +90,14 @@ func printLacks(client *clientFlags, release app.Release, lacks []app.Lack) erro
 		return fmt.Errorf("remove %d of these before you roll back to %s", len(mustGo), release)
 	}
 	but := ""
-	if slices.ContainsFunc(lacks, func(l app.Lack) bool { return l.Name == app.CheckpointsFeature }) {
+	if slices.ContainsFunc(lacks, func(l app.UnsupportedFeature) bool { return l.Name == app.CheckpointsFeature }) {
 		but = ", but your steps will stop: each at its next move or restart, until you upgrade again"
 	}
 	client.printf("%s can run this store%s.\n", release, but)
 	return nil
 }
 
-func examplesOf(l app.Lack) string {
+func examplesOf(l app.UnsupportedFeature) string {
 	if l.Records == 0 {
 		return ""
 	}

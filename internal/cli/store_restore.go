@@ -13,7 +13,7 @@ import (
 )
 
 func storeRestoreCommand(s *streams) *cobra.Command {
-	var restoring app.Restoring
+	var restoring app.RestoreOptions
 	flags := settings.NewFlags(s.environ)
 	cmd := &cobra.Command{
 		Use: "restore FILE", Short: "Write a backup into the store of a stopped service", Args: cobra.ExactArgs(1),

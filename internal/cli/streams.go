@@ -45,14 +45,14 @@ func (s *streams) getenv(name string) string {
 // warnf prints one line to the standard error.
 func (s *streams) warnf(format string, args ...any) {
 	text := fmt.Sprintf(format, args...)
-	if s.watched() {
+	if s.errIsTerminal() {
 		text = joinLines(text)
 	}
 	_, _ = fmt.Fprintln(s.err, "coordsvc:", text) // a closed pipe is no failure of the command
 }
 
 // watched reports whether a person may be reading the standard error.
-func (s *streams) watched() bool {
+func (s *streams) errIsTerminal() bool {
 	file, isFile := s.err.(*os.File)
 	if !isFile {
 		return false

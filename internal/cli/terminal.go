@@ -91,7 +91,7 @@ func (c *column) hasOnly(texts ...string) bool {
 const (
 	columnGap = 2
 	// narrowest is the minimum width of a shortened column, which still tells two pods of one deployment apart.
-	narrowest = 12
+	minColumnWidth = 12
 )
 
 func widthOfAll(columns []*column) (sum int) {
@@ -148,7 +148,7 @@ func (t *terminal) fit(columns []*column) (inRow, below []*column) {
 	for tooWide() {
 		var widest *column
 		for _, c := range columns {
-			canShrink := c.role == shortenable && c.width > max(narrowest, widthOf(c.cells[0]))
+			canShrink := c.role == shortenable && c.width > max(minColumnWidth, widthOf(c.cells[0]))
 			if canShrink && (widest == nil || c.width > widest.width) {
 				widest = c
 			}

@@ -85,7 +85,7 @@ To rotate a token, add a second token under the same name, distribute it, and ru
 			if err != nil {
 				return tokenError(err)
 			}
-			if s.watched() {
+			if s.errIsTerminal() {
 				s.warnf("the token of %s (%s) is shown this once", name, scope)
 			}
 			s.printf("%s\n", token)

@@ -56,12 +56,12 @@ func await(ctx context.Context, client *clientFlags, limit time.Duration, look f
 	progress := "the service has not answered"
 	for {
 		err := look(ctx)
-		if _, goesOn := errors.AsType[*pendingError](err); !goesOn && !outage(err) {
+		if _, goesOn := errors.AsType[*pendingError](err); !goesOn && !isOutage(err) {
 			return err
 		}
 		if ctx.Err() == nil && err.Error() != progress {
 			progress = err.Error()
-			if client.streams.watched() && !client.quiet {
+			if client.streams.errIsTerminal() && !client.quiet {
 				client.streams.warnf("%s", progress)
 			}
 		}
@@ -78,16 +78,16 @@ func await(ctx context.Context, client *clientFlags, limit time.Duration, look f
 
 // outage reports whether an error means that the service is unreachable. A proxy without a backend may respond with
 // 404.
-func outage(err error) bool {
+func isOutage(err error) bool {
 	refused, is := errors.AsType[*apiError](err)
 	fromProxy := is && refused.kind == "" && refused.status == http.StatusNotFound
 	return fromProxy || err != nil && exitCode(err) == exitUnreachable
 }
 
 // refusedAs reports whether the service has answered with a kind of problem, such as not-found.
-func refusedAs(err error, kind string) bool {
+func isProblem(err error, kind string) bool {
 	refused, is := errors.AsType[*apiError](err)
 	return is && refused.kind == "urn:coordsvc:problem:"+kind
 }
 
-func notFound(err error) bool { return refusedAs(err, "not-found") }
+func notFound(err error) bool { return isProblem(err, "not-found") }

@@ -67,7 +67,7 @@ shown again.`,
 	cmd.Flags().Var(&f.group, "group", "only events of these groups, as in a,b")
 	f.register(cmd)
 	cmd.Flags().StringVar(&f.description, "description", "", "a note for people")
-	client.registerReading(cmd)
+	client.registerWithOutput(cmd)
 	return cmd
 }
 
@@ -75,8 +75,8 @@ func (f *webhookFlags) request(cmd *cobra.Command, client *clientFlags, to strin
 	ctx := cmd.Context()
 	sending, err := f.given(cmd)
 	body := rest.WebhookRequest{
-		URL: strings.TrimSpace(to), Format: given(strings.ToLower(f.format)), RoutingKey: given(f.routingKey),
-		Description: given(f.description), Headers: sending.Headers, Template: sending.Template,
+		URL: strings.TrimSpace(to), Format: nonBlank(strings.ToLower(f.format)), RoutingKey: nonBlank(f.routingKey),
+		Description: nonBlank(f.description), Headers: sending.Headers, Template: sending.Template,
 		RemindEverySeconds: sending.RemindEverySeconds, Concurrency: sending.Concurrency,
 	}
 	if len(f.types) > 0 {
@@ -107,7 +107,7 @@ func webhookListCommand(s *streams) *cobra.Command {
 		},
 	}
 	cmd.Flags().Var(&group, "group", "only the webhooks that get events of these groups, as in a,b")
-	client.registerReading(cmd)
+	client.registerWithOutput(cmd)
 	return cmd
 }
 

@@ -54,7 +54,7 @@ runs on another host, set --receive-on.`,
 		"this host's address for the calls; port 0 is any free one")
 	cmd.Flags().StringVar(&public, "url", "",
 		"the URL that the service calls, if it differs from --receive-on")
-	client.registerReading(cmd)
+	client.registerWithOutput(cmd)
 	return cmd
 }
 

@@ -64,7 +64,7 @@ func webhookSetCommand(s *streams) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			body.URL = given(strings.TrimSpace(to))
+			body.URL = nonBlank(strings.TrimSpace(to))
 			if cmd.Flags().Changed("enabled") {
 				body.Enabled = &enabled
 			}
@@ -86,6 +86,6 @@ func webhookSetCommand(s *streams) *cobra.Command {
 	cmd.Flags().StringVar(&to, "url", "", "the new URL")
 	cmd.Flags().BoolVar(&enabled, "enabled", false, "enable the webhook; --enabled=false disables it")
 	f.register(cmd)
-	client.registerReading(cmd)
+	client.registerWithOutput(cmd)
 	return cmd
 }

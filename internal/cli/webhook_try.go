@@ -43,7 +43,7 @@ gets the events that it has missed.`,
 			return errors.Join(client.printJSON(sent), showAttempt(client, &sent.value.Attempts[0]))
 		},
 	}
-	client.registerReading(cmd)
+	client.registerWithOutput(cmd)
 	return cmd
 }
 

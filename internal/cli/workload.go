@@ -193,7 +193,7 @@ func workloadDeleteCommand(s *streams) *cobra.Command {
 		},
 	}
 	client.register(cmd)
-	client.takeGroup(cmd)
+	client.acceptGroupFlag(cmd)
 	return cmd
 }
 

@@ -51,7 +51,7 @@ Only group and subscriptions are required. An omitted setting gets its default.`
 	cmd.Flags().VarP(&files, "file", "f", "a file, or - for standard input (required); repeat for more")
 	cmd.Flags().StringVar(&group, "group", "", "apply only this group, which is also the default for a workload without a group")
 	cmd.Flags().BoolVar(&dryRun, "dry-run", false, "only show what would change")
-	client.registerReading(cmd)
+	client.registerWithOutput(cmd)
 	return cmd
 }
 

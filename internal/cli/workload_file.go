@@ -22,20 +22,20 @@ type declaration struct {
 }
 
 type workloadDocument struct {
-	Group         string     `yaml:"group"`
-	Subscriptions []fileName `yaml:"subscriptions"`
+	Group         string             `yaml:"group"`
+	Subscriptions []subscriptionItem `yaml:"subscriptions"`
 	// Settings has all other keys.
 	Settings map[string]yaml.Node `yaml:",inline"`
 }
 
 // fileName is an item of subscriptions.
-type fileName struct {
+type subscriptionItem struct {
 	text   string
 	quoted bool
 }
 
 // UnmarshalYAML implements yaml.Unmarshaler.
-func (n *fileName) UnmarshalYAML(node *yaml.Node) error {
+func (n *subscriptionItem) UnmarshalYAML(node *yaml.Node) error {
 	n.quoted = node.Style != 0
 	return node.Decode(&n.text)
 }

@@ -19,7 +19,7 @@ import (
 )
 
 // importedAtOnce keeps a request below the service's limit of 1 MiB, even if JSON escapes each byte.
-const importedAtOnce = 60
+const importBatchSize = 60
 
 // groupImport is one run of `workload import`.
 type groupImport struct {
@@ -131,8 +131,8 @@ func (in *groupImport) store(ctx context.Context, needsHandoff bool) error {
 }
 
 func (in *groupImport) send(ctx context.Context, dryRun bool) (total rest.ImportReply, err error) {
-	parts := slices.Collect(slices.Chunk(in.file.Subscriptions, importedAtOnce))
-	if parts == nil { // the tokens must grow all the same
+	parts := slices.Collect(slices.Chunk(in.file.Subscriptions, importBatchSize))
+	if parts == nil { // the fencing tokens must be raised even without subscriptions
 		parts = append(parts, []rest.ExportedSubscription{})
 	}
 	for i, part := range parts {
@@ -141,7 +141,7 @@ func (in *groupImport) send(ctx context.Context, dryRun bool) (total rest.Import
 			body: rest.ImportRequest{HighestToken: in.file.HighestToken, DryRun: &dryRun, Subscriptions: part},
 		})
 		if err != nil {
-			return total, fmt.Errorf("in the part of the file from /subscriptions/%d on, %w", i*importedAtOnce, err)
+			return total, fmt.Errorf("in the part of the file from /subscriptions/%d on, %w", i*importBatchSize, err)
 		}
 		total.Members += got.Members
 		total.Checkpoints += got.Checkpoints
@@ -149,7 +149,7 @@ func (in *groupImport) send(ctx context.Context, dryRun bool) (total rest.Import
 		total.Running += got.Running
 		total.NeedsHandoff = got.NeedsHandoff
 	}
-	if in.file.Workload != nil { // last, or its names could start without their checkpoints
+	if in.file.Workload != nil { // last, so that no subscription starts without its checkpoint
 		path := workloadPath(in.group) + "?dry_run=" + strconv.FormatBool(dryRun)
 		_, err = in.client.call(ctx, http.MethodPut, path, in.file.Workload)
 	}
@@ -163,14 +163,14 @@ func (in *groupImport) sendFormers(ctx context.Context, dryRun bool) error {
 	if in.file.FormerCheckpoints == nil {
 		return nil
 	}
-	for i, part := range slices.Collect(slices.Chunk(*in.file.FormerCheckpoints, importedAtOnce)) {
+	for i, part := range slices.Collect(slices.Chunk(*in.file.FormerCheckpoints, importBatchSize)) {
 		body := rest.ImportRequest{
 			DryRun: &dryRun, Subscriptions: []rest.ExportedSubscription{}, FormerCheckpoints: &part,
 		}
 		got, err := callFor[rest.ImportReply](ctx, in.client,
 			request{method: http.MethodPost, path: workloadPath(in.group) + "/import", body: body})
 		if err != nil {
-			return fmt.Errorf("in the part of the file from /former_checkpoints/%d on, %w", i*importedAtOnce, err)
+			return fmt.Errorf("in the part of the file from /former_checkpoints/%d on, %w", i*importBatchSize, err)
 		}
 		if got.FormerCheckpoints == nil {
 			return usageError("this service is too old to import former values; export without --with-former")

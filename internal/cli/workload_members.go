@@ -77,12 +77,12 @@ func workloadRemoveCommand(s *streams) *cobra.Command {
 }
 
 // editedAtOnce keeps a request below the service's limit of 1 MiB.
-const editedAtOnce = 200
+const editBatchSize = 200
 
 func editMembers(
 	ctx context.Context, client *clientFlags, group string, names []string, edit func([]string) rest.MemberEdit,
 ) (total rest.MemberCounts, _ error) {
-	for part := range slices.Chunk(names, editedAtOnce) {
+	for part := range slices.Chunk(names, editBatchSize) {
 		got, err := callFor[rest.MemberCounts](ctx, client,
 			request{method: http.MethodPatch, path: workloadPath(group) + "/subscriptions", body: edit(part)})
 		if err != nil {
@@ -131,7 +131,7 @@ func typedMembers(cmd *cobra.Command, client *clientFlags, group string, args []
 // warnOfUnoffered looks at one page of the subscriptions that do not run.
 func (f *clientFlags) warnOfUnoffered(ctx context.Context, group string, names []string) {
 	path := workloadPath(group) + "/subscriptions?condition=missing&condition=unserved&limit=1000"
-	missing, _ := get[page[rest.Placement]](ctx, f, path) // the change stands without the warning
+	missing, _ := get[page[rest.Placement]](ctx, f, path) // the change has succeeded, so a missing warning is no error
 	var unoffered []string
 	for i := range missing.Items {
 		p := &missing.Items[i].value

@@ -51,7 +51,7 @@ func (r *remedy) command(s *streams, short string) *cobra.Command {
 }
 
 // rowsShown is the most changed subscriptions that a remedy lists.
-const rowsShown = 20
+const maxRowsShown = 20
 
 func (r *remedy) run(ctx context.Context, group string, names []string) error {
 	if r.all == (len(names) > 0) {
@@ -82,10 +82,10 @@ func (r *remedy) run(ctx context.Context, group string, names []string) error {
 		return &exitError{exitRefused, fmt.Errorf("nothing was done: none of them %s", r.needs)}
 	case got.value.Skipped > 0:
 		r.client.printf("%d %s, %d skipped\n", len(changed), r.done, got.value.Skipped)
-	case len(changed) > rowsShown:
+	case len(changed) > maxRowsShown:
 		r.client.printf("%d %s\n", len(changed), r.done)
 	}
-	if len(changed) <= rowsShown {
+	if len(changed) <= maxRowsShown {
 		r.list(ctx, group, changed)
 	}
 	return r.client.printJSON(got)

@@ -35,17 +35,17 @@ func settingsOf(w *rest.Workload) (all []workloadSetting) {
 	_ = json.Unmarshal(text, &byKey) // that text is an object, or null
 	defaults := model.DefaultWorkload("")
 	for _, s := range model.WorkloadSettings() {
-		usual := written(s.Of(&defaults))
+		usual := formatSettingValue(s.Value(&defaults))
 		value := usual
 		if given := byKey[s.APIKey()]; given != nil {
-			value = written(given)
+			value = formatSettingValue(given)
 		}
 		all = append(all, workloadSetting{s, value, value == usual})
 	}
 	return all
 }
 
-func written(value any) string {
+func formatSettingValue(value any) string {
 	switch v := value.(type) {
 	case float64:
 		return app.ShortDuration(time.Duration(v * float64(time.Second)))
@@ -110,7 +110,7 @@ func unknownSetting(key string) error {
 
 // readSetting returns a pointer to the value in the API's form. It is nil for null, which means the default.
 func readSetting(s *model.WorkloadSetting, node *yaml.Node) (any, error) {
-	switch s.Of(&model.Workload{}).(type) {
+	switch s.Value(&model.Workload{}).(type) {
 	case time.Duration, *time.Duration:
 		if node.Value == "off" && slices.Contains([]string{"stuck_after", "dismiss_after", "report_within"}, s.Key) {
 			return new(fileDuration), nil

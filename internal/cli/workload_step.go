@@ -73,9 +73,9 @@ func explainSkipped(ctx context.Context, client *clientFlags, group string, name
 		_, found := slices.BinarySearch(changed, name)
 		return found
 	})
-	for _, name := range skipped[:min(len(skipped), rowsShown)] {
+	for _, name := range skipped[:min(len(skipped), maxRowsShown)] {
 		switch p, err := get[rest.Placement](ctx, client, placementPath(group, name)); {
-		case err != nil: // the count of skipped names stands without a reason
+		case err != nil: // the count of skipped names is printed even without a reason
 		case p.Pause != nil:
 			client.streams.warnf("%s is paused; resume it first", name)
 		case p.Phase != "serving":

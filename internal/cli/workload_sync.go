@@ -47,7 +47,7 @@ If a row is invalid, the other rows still take effect, and the exit code is 3.`,
 			if err != nil {
 				return usageError("%s: %w", file, err)
 			}
-			for _, warning := range parsed.warnings[:min(len(parsed.warnings), rowsShown)] {
+			for _, warning := range parsed.warnings[:min(len(parsed.warnings), maxRowsShown)] {
 				s.warnf("%s", warning)
 			}
 			return syncMembers(cmd.Context(), flags, args[0], pattern, parsed.members, o)
@@ -133,7 +133,7 @@ func invalidRows(causes map[string]error) error {
 	} else {
 		fmt.Fprintf(&text, "skipped %d invalid rows:", len(causes))
 	}
-	for _, name := range slices.Sorted(maps.Keys(causes))[:min(len(causes), rowsShown)] {
+	for _, name := range slices.Sorted(maps.Keys(causes))[:min(len(causes), maxRowsShown)] {
 		cause := strings.TrimPrefix(causes[name].Error(), "client: ")
 		if refused, is := errors.AsType[*client.RefusedError](causes[name]); is {
 			cause = refused.Detail

@@ -85,7 +85,7 @@ func (w *rolloutWait) look(ctx context.Context) error {
 	got, err := get[decoded[rest.Rollout]](ctx, w.client, path)
 	hasWaited := w.hasWaited
 	w.hasWaited = hasWaited || err == nil || notFound(err)
-	if notFound(err) { // its first rollout creates a group
+	if notFound(err) { // the group may not exist before its first rollout
 		return pending("the group %q has no workload and no worker", w.group)
 	} else if err != nil {
 		return err
@@ -182,7 +182,7 @@ func (w *rolloutWait) causes(ctx context.Context, failing []string) string {
 	var lines strings.Builder
 	for _, name := range failing[:min(len(failing), 5)] {
 		lines.WriteString("\n  " + name)
-		p, _ := get[rest.Placement](ctx, w.client, placementPath(w.group, name)) // the verdict stands without it
+		p, _ := get[rest.Placement](ctx, w.client, placementPath(w.group, name))
 		for _, run := range *cmp.Or(p.Runs, new([]rest.Run)) {
 			end := textOr(run.End, "")
 			if textOr(run.Version, "") == w.version && (end == "failed" || end == "crashed") {

@@ -21,12 +21,12 @@ const (
 	idleFor = time.Minute
 	// respondWithin ends a request on a connection that has gone silent, if its caller has no timeout. The leader
 	// begins every answer earlier: a read waits for a minute at most.
-	respondWithin = 70 * time.Second
+	responseTimeout = 70 * time.Second
 )
 
 // connections is the transport to the leader, in which the requesting goroutine does its own I/O. http.Transport would
 // add two goroutines to each request, which is too slow for forwarded heartbeats.
-type connections struct {
+type connPool struct {
 	dialTLS    func(ctx context.Context, network, address string) (net.Conn, error)
 	repeatable func(*http.Request) bool
 	stopping   func() bool
@@ -40,7 +40,7 @@ type connections struct {
 type connection struct {
 	net.Conn
 
-	pool *connections
+	pool *connPool
 	r    *bufio.Reader
 	w    *bufio.Writer
 	host string
@@ -51,7 +51,7 @@ type connection struct {
 }
 
 // RoundTrip implements http.RoundTripper.
-func (cs *connections) RoundTrip(r *http.Request) (*http.Response, error) {
+func (cs *connPool) RoundTrip(r *http.Request) (*http.Response, error) {
 	c, err := cs.connect(r)
 	if err != nil {
 		return nil, err
@@ -61,7 +61,7 @@ func (cs *connections) RoundTrip(r *http.Request) (*http.Response, error) {
 	if err != nil {
 		unwatch()
 		_ = c.Close()
-		if !c.idleSince.IsZero() { // the other idle ones have probably ended too
+		if !c.idleSince.IsZero() { // the other idle connections are probably closed too
 			cs.closeIdle()
 		}
 		return nil, err
@@ -77,7 +77,7 @@ func (cs *connections) RoundTrip(r *http.Request) (*http.Response, error) {
 }
 
 func (c *connection) exchange(r *http.Request) (*http.Response, error) {
-	_ = c.SetDeadline(time.Now().Add(respondWithin)) // fails only if the connection is closed
+	_ = c.SetDeadline(time.Now().Add(responseTimeout)) // fails only if the connection is closed
 	defer func() { _ = c.SetDeadline(time.Time{}) }()
 	// The leader may refuse a body before it is written.
 	written := errors.Join(r.Write(c.w), c.w.Flush())
@@ -94,7 +94,7 @@ func (c *connection) exchange(r *http.Request) (*http.Response, error) {
 }
 
 // connect gives a new connection to a request that is not repeatable, because an idle one may have ended.
-func (cs *connections) connect(r *http.Request) (*connection, error) {
+func (cs *connPool) connect(r *http.Request) (*connection, error) {
 	c := inboundOf(r).swapUpstream(nil) // a caller must not occupy two connections to the leader
 	if !cs.repeatable(r) {
 		cs.put(c)
@@ -112,7 +112,7 @@ func (cs *connections) connect(r *http.Request) (*connection, error) {
 	return cs.dial(r)
 }
 
-func (cs *connections) dial(r *http.Request) (*connection, error) {
+func (cs *connPool) dial(r *http.Request) (*connection, error) {
 	dialer := &net.Dialer{Timeout: time.Second, KeepAlive: 5 * time.Second}
 	dial := dialer.DialContext
 	if r.URL.Scheme == "https" {
@@ -125,7 +125,7 @@ func (cs *connections) dial(r *http.Request) (*connection, error) {
 	return &connection{Conn: conn, pool: cs, r: bufio.NewReader(conn), w: bufio.NewWriter(conn), host: r.URL.Host}, err
 }
 
-func (cs *connections) take() (c *connection) {
+func (cs *connPool) take() (c *connection) {
 	select {
 	case c = <-cs.idle:
 	default:
@@ -135,7 +135,7 @@ func (cs *connections) take() (c *connection) {
 
 // putBack puts a connection back for reuse. If the caller keeps its own connection alive, the two are tied, and close
 // together.
-func (cs *connections) putBack(c *connection, answered *http.Request) {
+func (cs *connPool) putBack(c *connection, answered *http.Request) {
 	c.idleSince = time.Now()
 	c.generation = cs.generation.Load()
 	if KeepsAlive(answered) {
@@ -156,12 +156,12 @@ func (c *connection) closeWithCaller() {
 }
 
 // shutdown returns when the process can exit without looking like a caller's crash.
-func (cs *connections) shutdown() {
+func (cs *connPool) shutdown() {
 	<-time.After(time.Until(time.Unix(0, cs.tiedAt.Load()).Add(coordinator.CloseWindow)))
 	cs.closeIdle()
 }
 
-func (cs *connections) put(c *connection) {
+func (cs *connPool) put(c *connection) {
 	if c == nil {
 		return
 	}
@@ -172,7 +172,7 @@ func (cs *connections) put(c *connection) {
 	}
 }
 
-func (cs *connections) closeIdle() {
+func (cs *connPool) closeIdle() {
 	cs.generation.Add(1)
 	for c := cs.take(); c != nil; c = cs.take() {
 		_ = c.Close()
@@ -181,7 +181,7 @@ func (cs *connections) closeIdle() {
 
 // discard reads a response to its end, so that its connection can be reused.
 func discard(resp *http.Response) {
-	_, _ = io.Copy(io.Discard, io.LimitReader(resp.Body, maxKept))
+	_, _ = io.Copy(io.Discard, io.LimitReader(resp.Body, maxBufferedBody))
 	_ = resp.Body.Close()
 }
 

@@ -32,15 +32,15 @@ const (
 )
 
 // suspicion records since when there may be a working leader that this replica cannot reach.
-type suspicion struct {
+type suspectedIsolation struct {
 	since time.Time
 	// leader is the one that this replica could not reach; nil if it knew none.
 	leader *leader
 }
 
 // keepContact sends this replica's status to the leader, and so learns whether the leader is reachable.
-func (r *Replica) keepContact(ctx context.Context) {
-	var suspected *suspicion
+func (r *Replica) runStatusReports(ctx context.Context) {
+	var suspected *suspectedIsolation
 	for ctx.Err() == nil {
 		changed := r.LeaderChanged()
 		named := r.leader.Load()
@@ -51,7 +51,7 @@ func (r *Replica) keepContact(ctx context.Context) {
 			suspected = nil
 		} else {
 			r.contactAt.Store(nil)
-			suspected = r.suspect(ctx, suspected, named)
+			suspected = r.checkIsolation(ctx, suspected, named)
 			pause = searchEvery
 		}
 		r.setIsolation(suspected)
@@ -77,7 +77,7 @@ func (r *Replica) reachLeader(ctx context.Context, named *leader) bool {
 		return accepted
 	}
 	isFirst := ctx.Err() == nil && r.unreachableSince.CompareAndSwap(nil, new(time.Now()))
-	if isFirst && !r.opts.Elector.IsLeader() { // a starved leader can be too slow to answer itself
+	if isFirst && !r.opts.Elector.IsLeader() { // an overloaded leader can be too slow to answer its own report
 		r.log.Warn("cannot reach leader; check its --replica-url and the network, "+
 			"and that no other installation has this --cluster", "url", named.URL, "error", err)
 	}
@@ -99,20 +99,20 @@ func (r *Replica) reachLastLeader(ctx context.Context) (accepted bool) {
 }
 
 // suspect returns the suspicion that holds now, or nil.
-func (r *Replica) suspect(ctx context.Context, before *suspicion, named *leader) *suspicion {
+func (r *Replica) checkIsolation(ctx context.Context, before *suspectedIsolation, named *leader) *suspectedIsolation {
 	switch {
-	case !r.seemsAlone(ctx, named):
+	case !r.seemsIsolated(ctx, named):
 		return nil
 	case before != nil && before.leader == named:
 		return before
 	}
-	return &suspicion{since: time.Now(), leader: named}
+	return &suspectedIsolation{since: time.Now(), leader: named}
 }
 
 // seemsAlone reports whether a leader may be working that this replica cannot reach.
-func (r *Replica) seemsAlone(ctx context.Context, named *leader) bool {
+func (r *Replica) seemsIsolated(ctx context.Context, named *leader) bool {
 	storeAway := !r.opts.Elector.Health().Ready
-	if r.Leads() || named == nil && !storeAway { // in the second case the store itself says that no replica leads
+	if r.Leads() || named == nil && !storeAway { // if the store works and names no leader, there is none to reach
 		return false
 	}
 	if r.unreachableLeaderRenews() {
@@ -177,7 +177,7 @@ func (r *Replica) hasContact() bool {
 	return r.Leads() || !r.Active() && at != nil && time.Since(*at) < statusEvery*3/2
 }
 
-func (r *Replica) setIsolation(s *suspicion) {
+func (r *Replica) setIsolation(s *suspectedIsolation) {
 	if s != nil && time.Since(s.since) < isolatedAfter {
 		s = nil
 	}

@@ -35,7 +35,7 @@ type forwarder struct {
 	// fallback is the last leader while the store is unavailable and that replica still leads.
 	fallback atomic.Pointer[leader]
 	// isolation is nil unless other replicas have a leader that this one cannot reach.
-	isolation        atomic.Pointer[suspicion]
+	isolation        atomic.Pointer[suspectedIsolation]
 	changes          ports.Broadcast
 	unreachableSince atomic.Pointer[time.Time]
 	// failures counts requests since the last log line. Without a leader, every request fails.
@@ -65,7 +65,7 @@ func newForwarder(o Options) *forwarder {
 	s.logRefusals.Interval = 10 * time.Second
 	// Status reports use the pool too, so that they find silent connections before a caller does.
 	mayReuse := func(r *http.Request) bool { return strings.HasPrefix(r.URL.Path, statusPath) || s.repeatable(r) }
-	pool := &connections{
+	pool := &connPool{
 		dialTLS: o.DialTLS, repeatable: mayReuse, idle: make(chan *connection, maxIdle),
 		stopping: func() bool { return s.stopping.Err() != nil },
 	}
@@ -85,7 +85,7 @@ func newForwarder(o Options) *forwarder {
 }
 
 // overlap is how long a replaced leader may still respond to the requests that it had begun.
-const overlap = 250 * time.Millisecond
+const replacedLeaderGrace = 250 * time.Millisecond
 
 // setLeader takes the zero address for no leader. Only one goroutine calls it.
 func (s *forwarder) setLeader(address ports.Address) {
@@ -94,7 +94,7 @@ func (s *forwarder) setLeader(address ports.Address) {
 		l = nil
 	} else if l == nil || l.Address != address {
 		if l != nil {
-			time.AfterFunc(overlap, l.replace)
+			time.AfterFunc(replacedLeaderGrace, l.replace)
 		}
 		l = &leader{Address: address, signer: newSigner(address.Secret)}
 		l.replaced, l.replace = context.WithCancel(context.Background()) //nolint:gosec // its successor calls it
@@ -126,9 +126,9 @@ func (s *forwarder) LeaderChanged() <-chan struct{} { return s.changes.Changed()
 // heartbeats.
 func (s *forwarder) forward(w http.ResponseWriter, r *http.Request) {
 	if isLongLived(r) {
-		w = &streaming{w, http.NewResponseController(w)}
+		w = &flushingWriter{w, http.NewResponseController(w)}
 	}
-	resp, err := s.traced(s.outgoing(r))
+	resp, err := s.forwardTraced(s.outgoing(r))
 	if err != nil {
 		s.fail(w, r, err)
 		return
@@ -139,14 +139,14 @@ func (s *forwarder) forward(w http.ResponseWriter, r *http.Request) {
 	w.WriteHeader(resp.StatusCode)
 	if isStream(resp) {
 		if !isLongLived(r) {
-			w = &streaming{w, http.NewResponseController(w)}
+			w = &flushingWriter{w, http.NewResponseController(w)}
 		}
 		_, _ = w.Write(nil) // sends the headers
 	}
 	buffer, _ := s.buffers.Get().(*[32 << 10]byte)
 	defer s.buffers.Put(buffer)
 	if _, err := io.CopyBuffer(struct{ io.Writer }{w}, resp.Body, buffer[:]); err != nil {
-		panic(http.ErrAbortHandler) // the caller must see that the answer is incomplete
+		panic(http.ErrAbortHandler) // the caller must see that the response is incomplete
 	}
 }
 
@@ -171,7 +171,7 @@ func (s *forwarder) outgoing(r *http.Request) *http.Request {
 	}
 	https := r.TLS != nil || r.URL.Scheme == "https"
 	out.Header[headerCaller] = []string{caller{r.RemoteAddr, https, s.opts.ReadOnly, time.Now()}.String()}
-	out.Header["User-Agent"] = []string{r.UserAgent()} // or net/http makes one up
+	out.Header["User-Agent"] = []string{r.UserAgent()} // otherwise net/http adds its default
 	return out
 }
 
@@ -180,12 +180,12 @@ func (s *forwarder) repeatable(r *http.Request) bool {
 }
 
 // streaming sends each write at once, with its own deadline instead of the server's.
-type streaming struct {
+type flushingWriter struct {
 	http.ResponseWriter
 	control *http.ResponseController
 }
 
-func (s *streaming) Write(p []byte) (int, error) {
+func (s *flushingWriter) Write(p []byte) (int, error) {
 	_ = s.control.SetWriteDeadline(time.Now().Add(10 * time.Second))
 	n, err := s.ResponseWriter.Write(p)
 	return n, errors.Join(err, s.control.Flush())

@@ -152,7 +152,7 @@ func TestFail_RefusalsAreCountedAndDoNotFloodTheLog(t *testing.T) {
 		results := map[bool]int{}
 		s := newRig(t)
 		s.opts.Wait, s.opts.Logger = 100*time.Millisecond, slog.New(slog.NewTextHandler(&log, nil))
-		s.opts.Forwarded = func(answered bool) { results[answered]++ }
+		s.opts.OnForwarded = func(answered bool) { results[answered]++ }
 		time.Sleep(time.Second)
 		for range 300 { // half a minute
 			s.ServeHTTP(httptest.NewRecorder(),
@@ -273,12 +273,12 @@ func TestRetry_ABodyThatIsTooLargeToKeepIsSentOnce(t *testing.T) {
 		r.set("a", func(w http.ResponseWriter, in *http.Request) {
 			n, err := io.Copy(io.Discard, in.Body)
 			assert.NoError(t, err)
-			assert.EqualValues(t, 3*maxKept, n)
+			assert.EqualValues(t, 3*maxBufferedBody, n)
 			attempts.Add(1)
 			refuseNotExecuted(w)
 		})
 		r.leads("a")
-		status, _, _ := r.ask(http.MethodPost, "/v1/heartbeats/batch", strings.Repeat("x", 3*maxKept))
+		status, _, _ := r.ask(http.MethodPost, "/v1/heartbeats/batch", strings.Repeat("x", 3*maxBufferedBody))
 		assert.Equal(t, http.StatusServiceUnavailable, status)
 		assert.EqualValues(t, 1, attempts.Load())
 	})
@@ -290,18 +290,18 @@ func TestPauses_ARequestRightAfterAPauseMayBeOld(t *testing.T) {
 		p := freezeDetector{began: time.Now()}
 		time.Sleep(time.Second)
 		p.tick()
-		time.Sleep(pauseAfter)
-		assert.False(t, p.recent(), "a busy machine is no pause")
+		time.Sleep(minFreezeGap)
+		assert.False(t, p.frozeRecently(), "a busy machine is no pause")
 		held := time.Now()
-		time.Sleep(pauseAfter + 1)
-		assert.True(t, p.recent())
-		assert.True(t, p.since(held))
-		time.Sleep(backlog - 1)
-		assert.True(t, p.recent())
+		time.Sleep(minFreezeGap + 1)
+		assert.True(t, p.frozeRecently())
+		assert.True(t, p.frozeSince(held))
+		time.Sleep(freezeBacklogWindow - 1)
+		assert.True(t, p.frozeRecently())
 		time.Sleep(time.Nanosecond)
-		assert.False(t, p.recent())
-		assert.False(t, p.since(time.Now()))
-		assert.True(t, p.since(held), "whatever else was read since")
+		assert.False(t, p.frozeRecently())
+		assert.False(t, p.frozeSince(time.Now()))
+		assert.True(t, p.frozeSince(held), "whatever else was read since")
 	})
 }
 

@@ -34,14 +34,14 @@ type inbound struct {
 type inboundKey struct{}
 
 // Accepted is the server's ConnContext.
-func (s *Inbounds) Accepted(ctx context.Context, conn net.Conn) context.Context {
+func (s *Inbounds) ConnContext(ctx context.Context, conn net.Conn) context.Context {
 	in := new(inbound)
 	s.byConn.Store(conn, in)
 	return context.WithValue(ctx, inboundKey{}, in)
 }
 
 // Changed is the server's ConnState.
-func (s *Inbounds) Changed(conn net.Conn, state http.ConnState) {
+func (s *Inbounds) ConnState(conn net.Conn, state http.ConnState) {
 	if state != http.StateClosed && state != http.StateHijacked {
 		return
 	}

@@ -23,8 +23,8 @@ func watchingServer(t *testing.T, handler http.Handler) *httptest.Server {
 	t.Helper()
 	var callers Inbounds
 	s := httptest.NewUnstartedServer(handler)
-	s.Config.ConnContext = callers.Accepted
-	s.Config.ConnState = callers.Changed
+	s.Config.ConnContext = callers.ConnContext
+	s.Config.ConnState = callers.ConnState
 	s.Start()
 	t.Cleanup(s.Close)
 	return s
@@ -130,7 +130,7 @@ func TestCloseIdle_AlsoGivesUpTheConnectionsOfCallers(t *testing.T) {
 	caller := dial(t, watchingServer(t, forwarding))
 	suspect := beatOn(t, caller, keepAliveLine)
 	require.Equal(t, suspect, beatOn(t, caller, keepAliveLine))
-	pool, _ := forwarding.transport.(*connections)
+	pool, _ := forwarding.transport.(*connPool)
 	pool.closeIdle()
 	fresh := beatOn(t, caller, keepAliveLine)
 	assert.NotEqual(t, suspect, fresh)

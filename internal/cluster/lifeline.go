@@ -49,7 +49,7 @@ func (r *Replica) serveLifeline(w http.ResponseWriter, in *http.Request) {
 	answer := bufferedResponse{header: w.Header(), status: http.StatusOK}
 	r.route(&answer, in, LifelinePath)
 	var line lifeline
-	_ = json.Unmarshal(answer.Bytes(), &line) // a refusal is not direct
+	_ = json.Unmarshal(answer.Bytes(), &line) // an error response leaves line.Direct false
 	var conn net.Conn
 	if line.Direct {
 		conn, _, _ = http.NewResponseController(w).Hijack() // fails with HTTP/2
@@ -70,7 +70,7 @@ func (r *Replica) serveLifeline(w http.ResponseWriter, in *http.Request) {
 	server, _ := in.Context().Value(http.ServerContextKey).(*http.Server)
 	go func() { //nolint:contextcheck // it outlasts the request, and must not keep its memory
 		closedByWorker := r.awaitClose(conn)
-		server.ConnState(conn, http.StateClosed) // until now, it counted towards the limit of open files
+		server.ConnState(conn, http.StateClosed) // so that the server no longer counts it towards its connection limit
 		// If the write has met a reset, the read sees only an end.
 		if closedByWorker && failure == nil {
 			r.reportClose(line)
@@ -80,7 +80,7 @@ func (r *Replica) serveLifeline(w http.ResponseWriter, in *http.Request) {
 
 // awaitClose returns true if the other end has closed a connection, without a reset and without sending anything.
 func (r *Replica) awaitClose(conn net.Conn) (clean bool) {
-	if secure, is := conn.(*tls.Conn); is { // only a living process sends TLS's close_notify
+	if secure, is := conn.(*tls.Conn); is {
 		conn = secure.NetConn()
 	}
 	defer conn.Close() //nolint:errcheck // nothing is left to send
@@ -93,7 +93,7 @@ func (r *Replica) awaitClose(conn net.Conn) (clean bool) {
 // reportClose tries once. If that fails, the worker's other timeouts apply.
 func (r *Replica) reportClose(line lifeline) {
 	if r.Leads() {
-		r.noteClose(line)
+		r.recordLifelineClose(line)
 		return
 	}
 	l, _ := r.target()
@@ -110,10 +110,10 @@ func (r *Replica) reportClose(line lifeline) {
 func (r *Replica) serveClose(w http.ResponseWriter, in *http.Request) {
 	var line lifeline
 	if readReport(w, in, &line) {
-		r.noteClose(line)
+		r.recordLifelineClose(line)
 	}
 }
 
-func (r *Replica) noteClose(line lifeline) {
+func (r *Replica) recordLifelineClose(line lifeline) {
 	r.opts.Coordinator.LifelineClosed(model.PeerKey{Group: line.Group, InstanceID: line.InstanceID}, line.Incarnation)
 }

@@ -9,8 +9,8 @@ import (
 // no worker stale meanwhile. A standby reports its refusals to the leader with its next status.
 
 // NoteRefusal records that this replica could not let a caller in. limit names the cause for the log.
-func (s *forwarder) NoteRefusal(limit string) {
-	s.opts.Refused()
+func (s *forwarder) RecordRejection(limit string) {
+	s.opts.OnRejected()
 	s.opts.Coordinator.CallerRefused()
 	s.refused.Store(true)
 	s.logRefusals.Do(func() {
@@ -19,19 +19,19 @@ func (s *forwarder) NoteRefusal(limit string) {
 }
 
 // noteOwnLimit records a refusal if a request could not be forwarded because of a limit of this replica.
-func (s *forwarder) noteOwnLimit(err error) {
+func (s *forwarder) recordIfLocalLimit(err error) {
 	switch {
 	case errors.Is(err, errTooMany):
-		s.NoteRefusal("requests that wait for a leader")
+		s.RecordRejection("requests that wait for a leader")
 	case errors.Is(err, syscall.EMFILE), errors.Is(err, syscall.ENFILE):
-		s.NoteRefusal("open files")
+		s.RecordRejection("open files")
 	case errors.Is(err, syscall.EADDRNOTAVAIL):
-		s.NoteRefusal("local ports")
+		s.RecordRejection("local ports")
 	}
 }
 
 // noteStandbyRefusal acts on a status that reports refusals, while this replica leads.
-func (s *forwarder) noteStandbyRefusal(identity string) {
+func (s *forwarder) recordStandbyRejection(identity string) {
 	s.opts.Coordinator.CallerRefused()
 	s.logRefusals.Do(func() {
 		s.opts.Logger.Warn("a standby is refusing callers; pausing stale detection", "replica", identity)

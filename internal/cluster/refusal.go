@@ -29,7 +29,7 @@ func (s *forwarder) fail(w http.ResponseWriter, r *http.Request, err error) {
 		return
 	}
 	if r.Context().Err() == nil {
-		s.opts.Forwarded(false)
+		s.opts.OnForwarded(false)
 		s.failures.Add(1)
 		s.logFailures.Do(func() {
 			s.opts.Logger.Warn("forwarding failed", "requests", s.failures.Swap(0), "method", r.Method,
@@ -45,13 +45,13 @@ func (s *forwarder) fail(w http.ResponseWriter, r *http.Request, err error) {
 
 func (s *forwarder) refuse(w http.ResponseWriter, r *http.Request, detail string) {
 	refusal := UnavailableResponse{Detail: detail, BasePath: s.opts.BasePath}
-	if s.opts.Causes != nil && readsHTML(r) {
+	if s.opts.Causes != nil && acceptsHTML(r) {
 		refusal.Causes = s.opts.Causes(r)
 	}
 	refusal.ServeHTTP(w, r)
 }
 
-func readsHTML(r *http.Request) bool { return strings.Contains(r.Header.Get("Accept"), "text/html") }
+func acceptsHTML(r *http.Request) bool { return strings.Contains(r.Header.Get("Accept"), "text/html") }
 
 // UnavailableResponse is the 503 for a request that the service cannot handle now. A browser gets a page with the
 // Causes, which reloads itself.
@@ -66,7 +66,7 @@ func (f UnavailableResponse) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	h.Set("Retry-After", "1")
 	h.Set("Connection", "close") // so that a load balancer can send the next request to another replica
 	h.Set("Cache-Control", "no-store")
-	if !readsHTML(r) {
+	if !acceptsHTML(r) {
 		wire.WriteProblem(w, http.StatusServiceUnavailable, "urn:coordsvc:problem:unavailable",
 			"The service is unavailable", f.Detail)
 		return
@@ -78,13 +78,13 @@ func (f UnavailableResponse) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	h.Set("Content-Security-Policy", "default-src 'none'; style-src 'self'; img-src 'self'; frame-ancestors 'none'")
 	h.Set("Refresh", "2")
 	w.WriteHeader(http.StatusServiceUnavailable)
-	_ = refusalPage.Execute(w, f) // the caller may have gone
+	_ = unavailablePage.Execute(w, f) // the caller may have gone
 }
 
 // refusalPage needs only the dashboard's static files and the manual, which each replica serves itself.
 //
 //nolint:gochecknoglobals // constant
-var refusalPage = template.Must(template.New("").Parse(`<!doctype html>
+var unavailablePage = template.Must(template.New("").Parse(`<!doctype html>
 <html lang="en">
 <meta name="viewport" content="width=device-width">
 <title>No answer at the moment · coordsvc</title>

@@ -48,7 +48,7 @@ const (
 	// replicaTimeout is how long a replica may be out of contact with the leader.
 	replicaTimeout = 15 * time.Second
 	// livingWithin is how recently a process must have reported to count as a rival for its identity.
-	livingWithin = statusEvery + statusTimeout
+	rivalWindow = statusEvery + statusTimeout
 	// maxSkew is the difference of clocks that is logged.
 	maxSkew = time.Second
 )
@@ -96,7 +96,7 @@ func (r *registry) receive(w Status) statusReply {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	sender := received{Status: w, at: now}
-	if w.Run != self.Run { // the leader reports to itself too
+	if w.Run != self.Run { // the leader sends status reports to itself too
 		earlier, known := r.others[w.Run]
 		if !known {
 			r.log.Info("replica joined", "replica", w.Identity, "its_url", w.URL)
@@ -105,15 +105,15 @@ func (r *registry) receive(w Status) statusReply {
 		r.others[w.Run] = sender
 	}
 	a := r.list(now)
-	a.compare(&sender, &received{Status: self, at: now})
+	a.checkDuplicate(&sender, &received{Status: self, at: now})
 	for _, other := range r.others {
-		a.compare(&sender, &other)
+		a.checkDuplicate(&sender, &other)
 	}
 	return a
 }
 
 // compare notes in the reply if another process has the sender's identity.
-func (a *statusReply) compare(sender, other *received) {
+func (a *statusReply) checkDuplicate(sender, other *received) {
 	if other.Run == sender.Run || other.Identity != sender.Identity {
 		return
 	}
@@ -122,7 +122,7 @@ func (a *statusReply) compare(sender, other *received) {
 		a.Twin = new(other.URL)
 	}
 	// Beside a barred twin, the first installation can still restart its replicas.
-	if !other.Barred && other.ReplicaURL != sender.ReplicaURL && sender.at.Sub(other.at) <= livingWithin {
+	if !other.Barred && other.ReplicaURL != sender.ReplicaURL && sender.at.Sub(other.at) <= rivalWindow {
 		a.Contested = true
 		a.Rival = a.Rival || overlap
 	}
@@ -183,7 +183,7 @@ func (r *registry) reset() {
 }
 
 // HasTwin reports whether another process uses this replica's identity.
-func (r *registry) HasTwin() bool {
+func (r *registry) HasDuplicate() bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.reply.Twin != nil || !time.Now().After(r.barredUntil)
@@ -208,7 +208,7 @@ func (r *registry) prolongBar() {
 
 // notAdmitted says why this replica has not been ready yet, or is "". A replica that came first stays ready beside its
 // twin, so that a second installation cannot take the first one down.
-func (r *registry) notAdmitted() string {
+func (r *registry) admissionProblem() string {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	switch {

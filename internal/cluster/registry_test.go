@@ -67,35 +67,35 @@ func TestNotAdmitted_OnlyTheLaterOfTwoLivingTwins(t *testing.T) {
 			twin := newProcess(identity, "3")
 			for range 60 {
 				report(time.Second, leader, twin, leader, standby)
-				assert.NotEmpty(t, twin.notAdmitted())
+				assert.NotEmpty(t, twin.admissionProblem())
 			}
-			assert.Contains(t, twin.notAdmitted(), "--cluster")
-			assert.Empty(t, first.notAdmitted())
-			assert.True(t, twin.HasTwin())
-			assert.True(t, first.HasTwin())
+			assert.Contains(t, twin.admissionProblem(), "--cluster")
+			assert.Empty(t, first.admissionProblem())
+			assert.True(t, twin.HasDuplicate())
+			assert.True(t, first.HasDuplicate())
 
 			restarted, next := newProcess(identity, "4"), newProcess("next leader", "5")
 			report(time.Second, next, twin, restarted)
-			assert.Contains(t, twin.notAdmitted(), "--cluster", "although it was the first to report")
-			assert.Empty(t, restarted.notAdmitted())
+			assert.Contains(t, twin.admissionProblem(), "--cluster", "although it was the first to report")
+			assert.Empty(t, restarted.admissionProblem())
 			report(2*replicaTimeout, next, twin)
-			assert.Empty(t, twin.notAdmitted(), "the other installation is gone")
-			assert.False(t, twin.HasTwin())
+			assert.Empty(t, twin.admissionProblem(), "the other installation is gone")
+			assert.False(t, twin.HasDuplicate())
 		})
 	}
 }
 
 func TestNotAdmitted_ARestartIsNoTwin(t *testing.T) {
-	for address, wait := range map[string]time.Duration{"http://2": 0, "http://3": livingWithin} {
+	for address, wait := range map[string]time.Duration{"http://2": 0, "http://3": rivalWindow} {
 		synctest.Test(t, func(t *testing.T) {
 			leader, successor := newProcess("leader", "1"), newProcess("standby", "3")
 			successor.self.ReplicaURL = address
 			report(time.Second, leader, newProcess("standby", "2"))
 			report(wait, leader, successor)
-			assert.Contains(t, successor.notAdmitted(), "starting")
-			assert.False(t, successor.HasTwin())
+			assert.Contains(t, successor.admissionProblem(), "starting")
+			assert.False(t, successor.HasDuplicate())
 			report(time.Second, leader, successor)
-			assert.Empty(t, successor.notAdmitted())
+			assert.Empty(t, successor.admissionProblem())
 		})
 	}
 }
@@ -105,9 +105,9 @@ func TestNotAdmitted_ARestartBesideABarredTwinIsNotBarred(t *testing.T) {
 		leader, first := newProcess("leader", "1"), newProcess("standby", "2")
 		twin, restarted := newProcess("standby", "3"), newProcess("standby", "4")
 		report(3*time.Second, leader, first, twin)
-		report(livingWithin+time.Second, leader, restarted, twin)
-		assert.Empty(t, restarted.notAdmitted())
-		assert.Contains(t, twin.notAdmitted(), "--cluster")
+		report(rivalWindow+time.Second, leader, restarted, twin)
+		assert.Empty(t, restarted.admissionProblem())
+		assert.Contains(t, twin.admissionProblem(), "--cluster")
 	})
 }
 
@@ -116,9 +116,9 @@ func TestBarFromElections_ABarOutlastsAnOutageOfTheStore(t *testing.T) {
 		r.recordReply(statusReply{Contested: true, Rival: true})
 		r.losesStore()
 		r.pass(time.Minute)
-		assert.Contains(t, r.notAdmitted(), "--cluster")
+		assert.Contains(t, r.admissionProblem(), "--cluster")
 		r.elector.setHealth(nil)
 		r.pass(replicaTimeout + time.Second)
-		assert.NotContains(t, r.notAdmitted(), "--cluster")
+		assert.NotContains(t, r.admissionProblem(), "--cluster")
 	})
 }

@@ -38,9 +38,9 @@ type Options struct {
 	Logger *slog.Logger
 	Tracer trace.Tracer
 	// Forwarded counts a forwarded request.
-	Forwarded func(answered bool)
+	OnForwarded func(answered bool)
 	// Refused counts a caller that a limit of this replica has kept out.
-	Refused func()
+	OnRejected func()
 	// Causes returns what a caller may know about why there is no leader, in sentences.
 	Causes func(*http.Request) []string
 	// DialTLS connects to replicas with https:// URLs.
@@ -58,7 +58,7 @@ type Replica struct {
 	active atomic.Bool
 	term   atomic.Pointer[context.Context]
 	// doubtedAt is when an active replica stopped leading; nil while it leads.
-	doubtedAt atomic.Pointer[time.Time]
+	leaseLapsedAt atomic.Pointer[time.Time]
 	// contactAt is when the leader last accepted a status; nil if the newest one failed.
 	contactAt atomic.Pointer[time.Time]
 	// replicaURL is the result of Options.URL. Only keepContact uses it.
@@ -75,7 +75,7 @@ func New(o Options) *Replica {
 const (
 	shutdownPath = "/v1/shutdowns"
 	// shutdownWithin is longer than a leader waits for its store.
-	shutdownWithin = 10 * time.Second
+	shutdownTimeout = 10 * time.Second
 )
 
 // ServeHTTP implements http.Handler.
@@ -99,12 +99,12 @@ func (r *Replica) route(w http.ResponseWriter, in *http.Request, path string) {
 			w.Header().Set(headerContact, "true")
 		}
 		r.Handler.ServeHTTP(w, in)
-	case r.opts.Clustered && r.freezeDetector.recent():
+	case r.opts.Clustered && r.freezeDetector.frozeRecently():
 		r.refuse(w, in, "Nothing was done: "+errPaused.Error()+".")
 	case r.Leads(), readsPage && r.Active() && r.opts.Elector.Address() == ports.Address{}: // see AsOf
 		r.Handler.ServeHTTP(w, in)
 	case path == shutdownPath: // its sender may exit while it waits for a leader
-		ctx, cancel := context.WithTimeout(context.WithoutCancel(in.Context()), r.opts.Wait+shutdownWithin)
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(in.Context()), r.opts.Wait+shutdownTimeout)
 		defer cancel()
 		r.forward(w, in.WithContext(ctx))
 	default:
@@ -115,9 +115,9 @@ func (r *Replica) route(w http.ResponseWriter, in *http.Request, path string) {
 func (r *Replica) serveForwarded(w http.ResponseWriter, in *http.Request, path string) {
 	original, signed := r.verify(in)
 	switch {
-	case !signed || !r.Leads() || r.freezeDetector.recent():
+	case !signed || !r.Leads() || r.freezeDetector.frozeRecently():
 		refuseNotExecuted(w)
-	case path == statusPath && original.RemoteAddr == replicaCaller: // a standby signs any caller's request too
+	case path == statusPath && original.RemoteAddr == replicaCaller:
 		r.serveStatus(w, in)
 	case path == closedPath && original.RemoteAddr == replicaCaller:
 		r.serveClose(w, in)
@@ -141,7 +141,7 @@ func (r *Replica) AsOf() time.Time {
 	if !r.Active() || r.opts.Elector.IsLeader() {
 		return time.Time{}
 	}
-	return *cmp.Or(r.doubtedAt.Load(), new(time.Now()))
+	return *cmp.Or(r.leaseLapsedAt.Load(), new(time.Now()))
 }
 
 // Run tracks the leader until ctx ends. It calls lead at the start of each own term, and stop at its end.
@@ -151,7 +151,7 @@ func (r *Replica) Run(ctx context.Context, lead func() (stop func())) error {
 	defer beside.Wait()
 	defer ending.Wait()
 	beside.Go(func() { r.freezeDetector.run(ctx) })
-	beside.Go(func() { r.keepContact(ctx) })
+	beside.Go(func() { r.runStatusReports(ctx) })
 	for {
 		var fence model.Fence
 		r.trackUntil(ctx, func() (leads bool) {
@@ -182,9 +182,9 @@ func (r *Replica) trackUntil(ctx context.Context, done func() bool) {
 		started := r.opts.Coordinator.Started()
 		address := r.opts.Elector.Address()
 		if !r.opts.Elector.IsLeader() {
-			r.doubtedAt.CompareAndSwap(nil, new(time.Now()))
+			r.leaseLapsedAt.CompareAndSwap(nil, new(time.Now()))
 		} else {
-			r.doubtedAt.Store(nil)
+			r.leaseLapsedAt.Store(nil)
 			if !r.Active() {
 				address = ports.Address{} // elected, but not serving yet
 			}
@@ -204,7 +204,7 @@ func (r *Replica) trackUntil(ctx context.Context, done func() bool) {
 // Ready reports whether this replica should get traffic. It stays ready if all replicas lose the store. Without any
 // ready replica, callers would get no Retry-After and operators no dashboard.
 func (r *Replica) Ready() (bool, []string) {
-	notAdmitted := r.notAdmitted()
+	notAdmitted := r.admissionProblem()
 	switch since := r.unreachableSince.Load(); {
 	case r.stopping.Err() != nil:
 		return false, []string{"stopping"}

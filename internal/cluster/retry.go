@@ -17,21 +17,21 @@ import (
 )
 
 // maxKept is how much of a body is buffered for a retry.
-const maxKept = 1 << 20
+const maxBufferedBody = 1 << 20
 
 // The pause between two attempts at one leader grows by a quarter, because thousands of requests may wait for it.
 const firstPause, longestPause = 20 * time.Millisecond, 250 * time.Millisecond
 
 // DeservesSpan is false for a stream. A request that waits on purpose, such as a held heartbeat, gets a span only in
 // its caller's trace. Otherwise most traces would be those of idle workers, and would show nothing but the wait.
-func DeservesSpan(r *http.Request) bool {
+func ShouldTrace(r *http.Request) bool {
 	waits := isLongLived(r) || strings.HasSuffix(r.URL.Path, "/v1/heartbeats/held")
 	return !wantsStream(r) && (!waits || r.Header.Get("Traceparent") != "")
 }
 
 // traced forwards a request in a span between the caller's and the leader's.
-func (s *forwarder) traced(r *http.Request) (*http.Response, error) {
-	if s.opts.Tracer == nil || !DeservesSpan(r) {
+func (s *forwarder) forwardTraced(r *http.Request) (*http.Response, error) {
+	if s.opts.Tracer == nil || !ShouldTrace(r) {
 		return s.retry(r)
 	}
 	ctx := propagation.TraceContext{}.Extract(r.Context(), propagation.HeaderCarrier(r.Header))
@@ -48,27 +48,27 @@ func (s *forwarder) traced(r *http.Request) (*http.Response, error) {
 // retry sends a request to the leader, and retries it where that is safe.
 func (s *forwarder) retry(r *http.Request) (*http.Response, error) {
 	arrived := time.Now()
-	kept, whole, err := keep(r)
+	kept, whole, err := bufferBody(r)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", errBody, err)
 	}
 	pause := firstPause
 	reason := errNoLeader              // for which no leader answers in time
-	for ; ; r = r.Clone(r.Context()) { // the last attempt may still read what it was given
-		l, err := s.await(r.Context(), arrived.Add(s.opts.Wait))
+	for ; ; r = r.Clone(r.Context()) { // clone, because the previous attempt may still be reading its request
+		l, err := s.awaitLeader(r.Context(), arrived.Add(s.opts.Wait))
 		switch {
 		case errors.Is(err, errNoLeader):
 			return nil, reason
 		case err != nil:
-			s.noteOwnLimit(err)
+			s.recordIfLocalLimit(err)
 			return nil, err
-		case s.freezeDetector.since(arrived):
+		case s.freezeDetector.frozeSince(arrived):
 			return nil, errPaused
 		}
 		resp, err := s.send(r, l, kept, whole)
 		switch {
 		case err == nil && resp.Header.Get(headerNotExecuted) == "":
-			s.opts.Forwarded(true)
+			s.opts.OnForwarded(true)
 			return resp, nil
 		case err == nil:
 			discard(resp)
@@ -78,13 +78,13 @@ func (s *forwarder) retry(r *http.Request) (*http.Response, error) {
 			r = withoutWaiting(r)
 			continue
 		case isDialError(err):
-			s.noteOwnLimit(err)
+			s.recordIfLocalLimit(err)
 		default:
 			reason = errLost
 			if r.Context().Err() != nil || !s.repeatable(r) {
 				return nil, fmt.Errorf("%w: %w", errLost, err)
 			}
-			if r.URL.Query().Has(paramSeen) { // it has waited long enough, and its time to find a leader begins now
+			if r.URL.Query().Has(paramSeen) {
 				r = withoutWaiting(r)
 				arrived = time.Now()
 			}
@@ -119,7 +119,7 @@ func (s *forwarder) isReplacedWithin(ctx context.Context, l *leader, limit time.
 }
 
 // await returns the leader as soon as there is one.
-func (s *forwarder) await(ctx context.Context, until time.Time) (*leader, error) {
+func (s *forwarder) awaitLeader(ctx context.Context, until time.Time) (*leader, error) {
 	if l, err := s.target(); l != nil || err != nil {
 		return l, err
 	}
@@ -151,7 +151,7 @@ func (s *forwarder) send(r *http.Request, l *leader, kept []byte, whole bool) (*
 		ending := context.AfterFunc(s.stopping, func() { cancel(errStopping) })
 		unwatch = func() bool { ending(); return replaced() }
 	}
-	resp, err := s.transport.RoundTrip(s.addressed(r.WithContext(ctx), l, kept, whole))
+	resp, err := s.transport.RoundTrip(s.requestFor(r.WithContext(ctx), l, kept, whole))
 	if err != nil {
 		if errors.Is(context.Cause(ctx), errStopping) {
 			err = errStopping
@@ -163,14 +163,14 @@ func (s *forwarder) send(r *http.Request, l *leader, kept []byte, whole bool) (*
 	if !isStream(resp) {
 		unwatch()
 	}
-	resp.Body = &body{ReadCloser: resp.Body, ctx: ctx, end: func() { unwatch(); cancel(nil) }}
+	resp.Body = &streamBody{ReadCloser: resp.Body, ctx: ctx, end: func() { unwatch(); cancel(nil) }}
 	return resp, nil
 }
 
 // addressed returns the request with one leader's address, signed for that leader.
-func (s *forwarder) addressed(r *http.Request, l *leader, kept []byte, whole bool) *http.Request {
+func (s *forwarder) requestFor(r *http.Request, l *leader, kept []byte, whole bool) *http.Request {
 	r.URL.Scheme, r.URL.Host, _ = strings.Cut(l.URL, "://")
-	if s.stopping.Err() != nil { // its exit must not look like the caller's crash
+	if s.stopping.Err() != nil { // this replica's exit must not look like the caller's crash
 		delete(r.Header, headerKeepAlive)
 	}
 	r.Header.Set(headerProof, l.signer.proof(r.Method, r.URL.RequestURI(), r.Header.Get(headerCaller)))
@@ -190,7 +190,7 @@ func (s *forwarder) addressed(r *http.Request, l *leader, kept []byte, whole boo
 }
 
 // body is a streamed response, which ends cleanly if this replica ends the stream.
-type body struct {
+type streamBody struct {
 	io.ReadCloser
 
 	ctx context.Context //nolint:containedctx // of the answer that is being read
@@ -198,7 +198,7 @@ type body struct {
 }
 
 // Read implements io.Reader.
-func (b *body) Read(p []byte) (int, error) {
+func (b *streamBody) Read(p []byte) (int, error) {
 	n, err := b.ReadCloser.Read(p)
 	if err != nil && (errors.Is(context.Cause(b.ctx), errStopping) || errors.Is(context.Cause(b.ctx), errNoLeader)) {
 		err = io.EOF
@@ -207,23 +207,23 @@ func (b *body) Read(p []byte) (int, error) {
 }
 
 // Close implements io.Closer.
-func (b *body) Close() error {
+func (b *streamBody) Close() error {
 	defer b.end()
 	return b.ReadCloser.Close()
 }
 
 // keep buffers a request's body up to maxKept. whole is true if that is all of it.
-func keep(r *http.Request) (kept []byte, whole bool, err error) {
+func bufferBody(r *http.Request) (kept []byte, whole bool, err error) {
 	if r.Body == nil || r.Body == http.NoBody {
 		return nil, true, nil
 	}
-	if r.ContentLength > 0 && r.ContentLength <= maxKept {
+	if r.ContentLength > 0 && r.ContentLength <= maxBufferedBody {
 		kept = make([]byte, r.ContentLength)
 		_, err = io.ReadFull(r.Body, kept)
 		return kept, true, err
 	}
-	kept, err = io.ReadAll(io.LimitReader(r.Body, maxKept+1))
-	return kept, len(kept) <= maxKept, err
+	kept, err = io.ReadAll(io.LimitReader(r.Body, maxBufferedBody+1))
+	return kept, len(kept) <= maxBufferedBody, err
 }
 
 // isDialError reports whether a request has failed before a connection was made.

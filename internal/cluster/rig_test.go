@@ -118,7 +118,7 @@ func newRig(t *testing.T) *rig {
 	r.leads("")
 	r.Replica = New(Options{
 		Elector: r.elector, Coordinator: coordinator.New(coordinator.Options{Elector: r.elector}), Contract: calls,
-		ReadOnly: true, Wait: 5 * time.Second, Logger: log, Forwarded: func(bool) {}, Refused: func() {},
+		ReadOnly: true, Wait: 5 * time.Second, Logger: log, OnForwarded: func(bool) {}, OnRejected: func() {},
 	})
 	return r
 }

@@ -38,7 +38,7 @@ func (r *Replica) sendStatus(ctx context.Context, l *leader) (accepted bool, err
 	}
 	defer resp.Body.Close()
 	var reply statusReply
-	text, err := io.ReadAll(io.LimitReader(resp.Body, maxKept))
+	text, err := io.ReadAll(io.LimitReader(resp.Body, maxBufferedBody))
 	accepted = err == nil && resp.StatusCode == http.StatusOK && json.Unmarshal(text, &reply) == nil
 	if accepted {
 		r.recordReply(reply)
@@ -59,12 +59,12 @@ func (r *Replica) post(ctx context.Context, l *leader, path string, report any) 
 		Method: http.MethodPost, URL: &url.URL{Path: path},
 		Header: http.Header{headerCaller: {caller{address: replicaCaller}.String()}},
 	}
-	return r.transport.RoundTrip(r.addressed(out.WithContext(ctx), l, text, true))
+	return r.transport.RoundTrip(r.requestFor(out.WithContext(ctx), l, text, true))
 }
 
 // readReport decodes another replica's report. If that fails, it responds with 400, and returns false.
 func readReport(w http.ResponseWriter, in *http.Request, report any) bool {
-	err := json.NewDecoder(http.MaxBytesReader(w, in.Body, maxKept)).Decode(report)
+	err := json.NewDecoder(http.MaxBytesReader(w, in.Body, maxBufferedBody)).Decode(report)
 	if err != nil {
 		http.Error(w, err.Error(), http.StatusBadRequest)
 		return false
@@ -75,7 +75,7 @@ func readReport(w http.ResponseWriter, in *http.Request, report any) bool {
 // barFromElections keeps this replica out of elections while another process has its identity. Otherwise a second
 // installation could lead the first one's workers, with its own token file.
 func (r *Replica) barFromElections() {
-	if !r.opts.Elector.Health().Ready { // without the store, no leader can say whether the twin lives
+	if !r.opts.Elector.Health().Ready { // while the store is down, no leader can tell whether the duplicate still runs
 		r.prolongBar()
 	}
 	elector, competes := r.opts.Elector.(interface{ Bar(until time.Time) })
@@ -107,7 +107,7 @@ func (r *Replica) serveStatus(w http.ResponseWriter, in *http.Request) {
 		return
 	}
 	if status.Refused && status.Run != r.self.Run {
-		r.noteStandbyRefusal(status.Identity)
+		r.recordStandbyRejection(status.Identity)
 	}
 	_ = json.NewEncoder(w).Encode(r.receive(status)) // the sender repeats it anyway
 }

@@ -110,12 +110,12 @@ func (c *check) lookUp(ctx context.Context) error {
 
 // keepRegistered registers the check, and does so again if the agent has forgotten it and stops calling.
 func (c *check) keepRegistered(ctx context.Context) {
-	retry := elector.Retries()
+	retry := elector.NewBackOff()
 	for ctx.Err() == nil {
 		if c.fresh() {
 			c.recordResult(nil)
 			retry.Reset()
-			elector.Pause(ctx, checkInterval)
+			elector.Sleep(ctx, checkInterval)
 			continue
 		}
 		err := c.ensureRegistered(ctx)
@@ -124,7 +124,7 @@ func (c *check) keepRegistered(ctx context.Context) {
 		}
 		if ctx.Err() == nil && err != nil {
 			c.recordResult(err)
-			elector.Pause(ctx, retry.NextBackOff())
+			elector.Sleep(ctx, retry.NextBackOff())
 		}
 	}
 }
@@ -168,7 +168,7 @@ func (c *check) ensureRegistered(ctx context.Context) error {
 // register registers the check. A stop does not cancel it, because the registration could then reach the agent after
 // the deregistration.
 func (c *check) register(ctx context.Context) error {
-	ctx, cancel := elector.Outliving(ctx)
+	ctx, cancel := elector.DetachedContext(ctx)
 	defer cancel()
 	registration := &api.AgentServiceRegistration{
 		ID: c.id, Name: "coordsvc", Tags: []string{c.lock.options.Identity},
@@ -193,7 +193,7 @@ func (c *check) register(ctx context.Context) error {
 }
 
 func (c *check) deregister(ctx context.Context) {
-	ctx, cancel := elector.Outliving(ctx)
+	ctx, cancel := elector.DetachedContext(ctx)
 	defer cancel()
 	if err := c.lock.options.Client.Agent().ServiceDeregisterOpts(c.id,
 		(&api.QueryOptions{}).WithContext(ctx)); err != nil {
@@ -210,7 +210,7 @@ func (c *check) fresh() bool {
 // awaitProbe waits until Consul has called.
 func (c *check) awaitProbe(ctx context.Context, timeout time.Duration) bool {
 	for end := elector.Elapsed() + timeout; ctx.Err() == nil && elector.Elapsed() < end && !c.fresh(); {
-		elector.Pause(ctx, syncRetry/4)
+		elector.Sleep(ctx, syncRetry/4)
 	}
 	return c.fresh()
 }
@@ -223,7 +223,7 @@ func (l *lock) sessionWithCheck(ctx context.Context) (string, error) {
 		return l.createSession(ctx)
 	}
 	err := errNotProbed
-	for begin := elector.Elapsed(); c.fresh() && elector.Elapsed()-begin < syncTimeout; elector.Pause(ctx, syncRetry) {
+	for begin := elector.Elapsed(); c.fresh() && elector.Elapsed()-begin < syncTimeout; elector.Sleep(ctx, syncRetry) {
 		var id string
 		if id, err = l.createSession(ctx, c.ids()...); err == nil || !strings.Contains(err.Error(), c.id) {
 			return id, err

@@ -48,7 +48,7 @@ func (l *lock) Read(ctx context.Context, index uint64, wait time.Duration) (elec
 	l.renewalFailed.Store(false)
 	s := elector.LockState{Index: meta.LastIndex}
 	if s.Index < index {
-		s.Index = 0 // Consul was restored: wait from the beginning
+		s.Index = 0 // Consul was restored from a snapshot, so reset the blocking index
 	}
 	if pair == nil {
 		return s, nil
@@ -101,7 +101,7 @@ func (l *lock) Take(ctx context.Context, h elector.Holder) (session string, take
 		if seen, err := l.Read(ctx, 0, 0); err != nil || seen.Session != "" {
 			return session, false, err
 		}
-		elector.Pause(ctx, lockDelayRetry)
+		elector.Sleep(ctx, lockDelayRetry)
 	}
 }
 

@@ -12,7 +12,7 @@ import (
 // Assign asks one peer to serve some subscriptions. It returns once the assignment is stored.
 func (c *Coordinator) Assign(ctx context.Context, a model.Assignment) (state.Assignment, error) {
 	a.Group = cmp.Or(a.Group, model.DefaultGroup)
-	a.Subscriptions = model.FoldDuplicates(a.Subscriptions)
+	a.Subscriptions = model.RemoveDuplicates(a.Subscriptions)
 	if err := c.opts.Limits.CheckAssignment(&a); err != nil {
 		return state.Assignment{}, err
 	}

@@ -15,7 +15,7 @@ const auditWithin = time.Second
 
 // auditUnstored adds an action to the audit that changes no record. If the store does not answer, the action goes
 // ahead, and the record follows if this term lasts.
-func (c *Coordinator) auditUnstored(ctx context.Context, what model.Change) {
+func (c *Coordinator) auditAction(ctx context.Context, what model.Change) {
 	by := author.Of(ctx)
 	if by == nil {
 		return
@@ -25,7 +25,7 @@ func (c *Coordinator) auditUnstored(ctx context.Context, what model.Change) {
 	if c.ledger.StoreOutage() != nil {
 		ctx = withoutWaiting(ctx)
 	}
-	_, err := record(ctx, c, operatorLane, func(d *state.Draft) (struct{}, error) {
+	_, err := commitDetached(ctx, c, operatorLane, func(d *state.Draft) (struct{}, error) {
 		d.PutAudit(by, "", []model.Change{what})
 		return struct{}{}, nil
 	})

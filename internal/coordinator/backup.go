@@ -14,9 +14,9 @@ func (c *Coordinator) Backup(ctx context.Context, w io.Writer) error {
 	if !c.Serves() { // only the leader's view is the newest
 		return model.ErrNotLeading
 	}
-	c.auditUnstored(ctx, model.Change{Kind: "store", Name: c.opts.StoreKind})
+	c.auditAction(ctx, model.Change{Kind: "store", Name: c.opts.StoreKind})
 	origin := c.opts.Origin
-	origin.Respelled = ledger.Respells(c.opts.Store)
+	origin.Respelled = ledger.EscapesKeys(c.opts.Store)
 	if err := ledger.WriteBackup(w, c.View(), origin, c.opts.Now()); err != nil {
 		return fmt.Errorf("write the backup: %w", err)
 	}

@@ -129,7 +129,7 @@ func TestCloseAfterReply_ShowsACrashBetweenHeldHeartbeats(t *testing.T) {
 			time.Sleep(time.Millisecond)
 			closeWhileStored("", true, 0)(t, c)
 			name := state.Name(model.DefaultGroup, "a")
-			c.monitor.NoteBreak(monitor.Link{Name: name, Incarnation: "a", Received: older})
+			c.monitor.ConnectionBroke(monitor.Link{Name: name, Incarnation: "a", Received: older})
 		}, early},
 		"it closes while a long poll is stored": {closeWhileStored("etag", false, minTimeout), early},
 		"it gives up on an overloaded service": {

@@ -12,9 +12,9 @@ import (
 // ReceiveHeartbeat handles a heartbeat from the bus.
 func (c *Coordinator) ReceiveHeartbeat(ctx context.Context, hb model.Heartbeat) error {
 	hb.Group = groupOf(&hb)
-	err := c.receive(ctx, &hb, model.EntranceBus, 0, new(HeartbeatReply))
+	err := c.receive(ctx, &hb, model.TransportBus, 0, new(HeartbeatReply))
 	if err == nil && hb.CanServe != nil {
-		c.outbox.Answer(&hb)
+		c.outbox.RespondTo(&hb)
 	}
 	return err
 }
@@ -23,14 +23,14 @@ func (c *Coordinator) ReceiveHeartbeat(ctx context.Context, hb model.Heartbeat) 
 // message may be acknowledged. After ErrUnavailable, the bus must offer it again.
 func (c *Coordinator) ReceiveShutdown(ctx context.Context, n model.Shutdown) error {
 	n.Group = cmp.Or(n.Group, model.DefaultGroup)
-	n.Subscriptions = model.FoldDuplicates(n.Subscriptions)
+	n.Subscriptions = model.RemoveDuplicates(n.Subscriptions)
 	if err := c.opts.Limits.CheckShutdownFromBus(&n); err != nil {
 		return err
 	}
-	if c.isPremature(&n) {
+	if c.mustAwaitHeartbeat(&n) {
 		return errPremature
 	}
-	_, err := c.announce(ctx, &n)
+	_, err := c.storeShutdown(ctx, &n)
 	return err
 }
 
@@ -39,10 +39,10 @@ var errPremature = fmt.Errorf("%w: it is older than the connection, so it waits 
 // isPremature reports whether a notification that waited in the broker cannot be judged yet. Its worker may have
 // restarted under the same id since. The rules then ignore the notification, but only a heartbeat shows that. A
 // placed worker's next process runs nothing unasked, so its notification need not wait.
-func (c *Coordinator) isPremature(n *model.Shutdown) bool {
+func (c *Coordinator) mustAwaitHeartbeat(n *model.Shutdown) bool {
 	timeout := c.rules.Timeout(n.Group)
 	name := state.Name(n.Group, n.InstanceID)
-	return !c.monitor.Peer(name).Placed() && c.monitor.Presence.MayBeUnheard(name, timeout, n.InitiatedAt)
+	return !c.monitor.Peer(name).Placed() && c.monitor.Presence.MayHaveMissedHeartbeat(name, timeout, n.InitiatedAt)
 }
 
 // ReceiveAssignment only logs an assignment from the bus. Workers may send assignments to each other, and the service

@@ -82,7 +82,7 @@ func TestSaveResults_RepeatsDoNotPileUpBehindTheWriterAndGetTheirReceiptsWithout
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		c, hb, token, resume := behindWriter(t)
-		send := func(sequence int64, value *string) Results {
+		send := func(sequence int64, value *string) SaveReply {
 			save := model.Save{SaveID: model.SaveID{Subscription: "s", Token: token, Sequence: sequence}, JSON: value}
 			got, err := c.SaveResults(t.Context(), model.Saver{PeerKey: hb.Key()}, []model.Save{save})
 			require.NoError(t, err)

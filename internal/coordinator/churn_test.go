@@ -70,7 +70,7 @@ func (c *churn) round(i int) {
 	}
 	c.exchange()
 	for _, hb := range c.beats[1:] {
-		c.monitor.NoteBreak(monitor.Link{Name: state.PeerName(hb.Key()), Incarnation: "1", Received: time.Now()})
+		c.monitor.ConnectionBroke(monitor.Link{Name: state.PeerName(hb.Key()), Incarnation: "1", Received: time.Now()})
 		c.LifelineClosed(hb.Key(), "1")
 		go func() { assert.NoError(c.t, c.RemovePeer(c.t.Context(), hb.Key())) }()
 	}

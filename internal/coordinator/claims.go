@@ -25,8 +25,8 @@ func (c *Coordinator) Claim(
 	ctx context.Context, r ClaimRequest,
 ) (claim query.Claim, created bool, err error) {
 	r.Group = cmp.Or(r.Group, model.DefaultGroup)
-	if err := c.checkIDs(id{"/subscription", r.Subscription}, id{"/instance_id", r.InstanceID},
-		id{"/group", r.Group}); err != nil {
+	if err := c.checkIDs(idField{"/subscription", r.Subscription}, idField{"/instance_id", r.InstanceID},
+		idField{"/group", r.Group}); err != nil {
 		return claim, false, err
 	}
 	done, err := commit(ctx, c, r.Group, func(d *state.Draft) (createResult[query.Claim], error) {

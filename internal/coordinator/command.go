@@ -30,7 +30,7 @@ func commit[T any](ctx context.Context, c *Coordinator, lane string, change func
 }
 
 // record is commit for a fact, such as a worker's message. It is stored even if the caller no longer waits.
-func record[T any](
+func commitDetached[T any](
 	ctx context.Context, c *Coordinator, lane string, change func(*state.Draft) (T, error),
 ) (T, error) {
 	return submit(ctx, c, c.ledger.Record, lane, change)
@@ -71,7 +71,7 @@ func submit[T any](
 			return refused
 		})
 	})
-	c.monitor.NoteLimit(err)
+	c.monitor.RecordQuotaError(err)
 	var none T
 	switch {
 	case err == nil:
@@ -101,10 +101,10 @@ type createResult[T any] struct {
 }
 
 // id is an identifier in a request, with the JSON pointer at which an error is reported.
-type id struct{ pointer, value string }
+type idField struct{ pointer, value string }
 
 // checkIDs validates identifiers, and returns one error that lists all invalid ones.
-func (c *Coordinator) checkIDs(ids ...id) error {
+func (c *Coordinator) checkIDs(ids ...idField) error {
 	all := &model.InvalidError{}
 	for _, i := range ids {
 		var wrong *model.InvalidError

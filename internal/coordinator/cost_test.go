@@ -112,7 +112,7 @@ func TestPage_CostDoesNotGrowWithTheTable(t *testing.T) {
 		"assignments":       reading((*query.Reader).Assignments, query.AssignmentQuery{Page: one}),
 		"subscriptions":     reading((*query.Reader).Subscriptions, query.SubscriptionQuery{Page: one}),
 		"versions":          func(c *Coordinator) { c.reader.LabelCounts("", "version", 20) },
-		"glance":            func(c *Coordinator) { c.reader.Glance("g") },
+		"glance":            func(c *Coordinator) { c.reader.BoundedSummary("g") },
 	} {
 		work := func(c *Coordinator) time.Duration { return timed.LeastWork(t, func() { read(c) }) }
 		assert.Less(t, work(large), 6*work(small), "%s, with 15 times the records", name)
@@ -123,8 +123,8 @@ func TestPage_CostDoesNotGrowWithTheTable(t *testing.T) {
 	list, err = large.reader.Orphans(query.OrphanQuery{Page: one, Unattended: true})
 	require.NoError(t, err)
 	assert.Equal(t, 3000, list.Total)
-	assert.Equal(t, 12000, large.reader.Glance("999").TotalPeers)
-	assert.Equal(t, "999", large.reader.Glance("999").Groups[query.MaxGroups+1].Group)
+	assert.Equal(t, 12000, large.reader.BoundedSummary("999").TotalPeers)
+	assert.Equal(t, "999", large.reader.BoundedSummary("999").Groups[query.MaxGroups+1].Group)
 	counts, _ := large.reader.LabelCounts("g", "version", 20)
 	require.Len(t, counts, 2)
 	assert.Equal(t, []int{3000, 0, 3000, 3000},

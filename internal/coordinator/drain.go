@@ -31,7 +31,7 @@ const defaultDrain = 30 * time.Second
 // HandleShutdown stores a shutdown notification from HTTP, and then publishes it on the bus.
 func (c *Coordinator) HandleShutdown(ctx context.Context, n model.Shutdown) (ShutdownReply, error) {
 	n.Group = cmp.Or(n.Group, model.DefaultGroup)
-	n.Subscriptions = model.FoldDuplicates(n.Subscriptions)
+	n.Subscriptions = model.RemoveDuplicates(n.Subscriptions)
 	if n.Finished && n.ExpectedCompletionAt.IsZero() {
 		n.HasDrainTimeout = true
 	}
@@ -43,7 +43,7 @@ func (c *Coordinator) HandleShutdown(ctx context.Context, n model.Shutdown) (Shu
 		return ShutdownReply{}, err
 	}
 	ctx = context.WithoutCancel(ctx) // a worker that is exiting may not wait for the response
-	reply, err := c.announce(ctx, &n)
+	reply, err := c.storeShutdown(ctx, &n)
 	if err != nil || reply.Outcome == model.OutcomeIgnoredStale {
 		return reply, err
 	}
@@ -70,14 +70,14 @@ func (c *Coordinator) HandleShutdown(ctx context.Context, n model.Shutdown) (Shu
 }
 
 // announce stores a shutdown notification that came over HTTP or the bus, and builds the reply.
-func (c *Coordinator) announce(ctx context.Context, n *model.Shutdown) (reply ShutdownReply, err error) {
+func (c *Coordinator) storeShutdown(ctx context.Context, n *model.Shutdown) (reply ShutdownReply, err error) {
 	type result struct {
 		outcome model.Outcome
 		peer    *state.Peer
 	}
 	name := state.Name(n.Group, n.InstanceID)
-	c.reports.seal(repeatKey{n.Group, n.InstanceID, n.Incarnation}) // a later heartbeat must not overtake it
-	done, err := record(ctx, c, n.Group, func(d *state.Draft) (result, error) {
+	c.reports.stopMerging(repeatKey{n.Group, n.InstanceID, n.Incarnation})
+	done, err := commitDetached(ctx, c, n.Group, func(d *state.Draft) (result, error) {
 		notice := *n
 		if !notice.HasInFlight {
 			notice.InFlightCount = c.monitor.Presence.Newest(name).InFlightCount
@@ -91,7 +91,7 @@ func (c *Coordinator) announce(ctx context.Context, n *model.Shutdown) (reply Sh
 		return reply, err
 	}
 	c.opts.Metrics.Shutdown(done.outcome)
-	c.monitor.NoteTypos(n.Key(), n.Typos)
+	c.monitor.RecordTypos(n.Key(), n.Typos)
 	p := done.peer
 	now := c.opts.Now()
 	reply.Outcome = done.outcome
@@ -141,7 +141,7 @@ func (c *Coordinator) CancelDrain(ctx context.Context, k model.PeerKey) (query.P
 // stopped them, or has timed out.
 func (c *Coordinator) RemovePeer(ctx context.Context, k model.PeerKey) error {
 	return c.changeIn(ctx, k.Group, func(d *state.Draft) error {
-		c.monitor.NoteRemoval(d, state.PeerName(k))
+		c.monitor.RecordTimeoutOfRemoved(d, state.PeerName(k))
 		if !peers.Remove(d, state.Name(k.Group, k.InstanceID), "removed") {
 			return model.NotFound("peer", k.Group+"/"+k.InstanceID)
 		}

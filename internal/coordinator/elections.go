@@ -36,7 +36,7 @@ const (
 	maxElectionTTL = time.Hour
 )
 
-func inGroup(k model.ElectionKey) model.ElectionKey {
+func withDefaultGroup(k model.ElectionKey) model.ElectionKey {
 	k.Group = cmp.Or(k.Group, model.DefaultGroup)
 	return k
 }
@@ -47,7 +47,7 @@ func (c *Coordinator) ElectionOf(t Lease) model.ElectionKey {
 }
 
 func electionOf(v *state.State, t *Lease) model.ElectionKey {
-	k := inGroup(model.ElectionKey{Group: t.Group, Name: t.Name})
+	k := withDefaultGroup(model.ElectionKey{Group: t.Group, Name: t.Name})
 	if t.GroupInBody {
 		return elections.StoredKey(v, k, t.Identity, t.Epoch)
 	}
@@ -55,9 +55,12 @@ func electionOf(v *state.State, t *Lease) model.ElectionKey {
 }
 
 func (c *Coordinator) checkLease(t *Lease, more ...model.FieldError) error {
-	k := inGroup(model.ElectionKey{Group: t.Group, Name: t.Name})
+	k := withDefaultGroup(model.ElectionKey{Group: t.Group, Name: t.Name})
 	var wrong *model.InvalidError
-	if !errors.As(c.checkIDs(id{"/group", k.Group}, id{"/name", k.Name}, id{"/identity", t.Identity}), &wrong) {
+	if !errors.As(
+		c.checkIDs(idField{"/group", k.Group}, idField{"/name", k.Name}, idField{"/identity", t.Identity}),
+		&wrong,
+	) {
 		wrong = &model.InvalidError{}
 	}
 	wrong.Fields = append(wrong.Fields, more...)
@@ -84,14 +87,14 @@ func (c *Coordinator) AcquireElection(ctx context.Context, t Lease) (e query.Ele
 	name := state.Name(k.Group, k.Name)
 	current := c.View().Elections.Get(name)
 	leads := current.Active() && current.Identity == t.Identity && current.TTL == t.TTL
-	if leads && !t.Starting && c.renew(current) {
+	if leads && !t.Starting && c.renewLease(current) {
 		c.opts.Metrics.Acquire("renewed")
 		return c.reader.DescribeElection(current), true, nil
 	}
 	done, err := commit(ctx, c, k.Group, func(d *state.Draft) (createResult[*state.Election], error) {
 		if t.Starting {
 			stored := electionOf(&d.State, &t)
-			elections.EndInheritedTerm(d, stored, t.Identity)
+			elections.ExpireInheritedLease(d, stored, t.Identity)
 			if !elections.MayStart(d, stored, t.Identity) {
 				return createResult[*state.Election]{d.Elections.Get(state.Name(stored.Group, stored.Name)), false}, nil
 			}
@@ -114,7 +117,7 @@ func (c *Coordinator) AcquireElection(ctx context.Context, t Lease) (e query.Ele
 		k = done.record.Key()
 		// Restart the lease's timer now that the result is stored. The worker started its own timer when it sent the
 		// request. So the worker's lease always ends first.
-		c.renew(done.record)
+		c.renewLease(done.record)
 		c.opts.Metrics.Acquire("won")
 		c.opts.Logger.Info("election won", "group", k.Group, "election", k.Name, "identity", t.Identity,
 			"epoch", done.record.Epoch, "ttl_seconds", t.TTL.Seconds())
@@ -137,7 +140,7 @@ func (c *Coordinator) RenewElection(ctx context.Context, t Lease) (query.Electio
 	current, err := elections.CheckHolder(c.View(), k, t.Identity, t.Epoch)
 	// The lease may have just expired. Check again as a command, which runs in order with expiries and so gives a
 	// definite response.
-	if err != nil || !c.renew(current) {
+	if err != nil || !c.renewLease(current) {
 		current, err = commit(ctx, c, k.Group, func(d *state.Draft) (*state.Election, error) {
 			return elections.CheckHolder(&d.State, k, t.Identity, t.Epoch)
 		})
@@ -150,7 +153,7 @@ func (c *Coordinator) RenewElection(ctx context.Context, t Lease) (query.Electio
 
 // renew restarts an election's lease in memory, without a write. It returns false if the lease has expired or ended, or
 // if this replica is a standby by now.
-func (c *Coordinator) renew(current *state.Election) bool {
+func (c *Coordinator) renewLease(current *state.Election) bool {
 	name := state.Name(current.Group, current.Name)
 	// The election may get a new leader at any moment, and then this call renews the wrong lease. So check after the
 	// renewal that the election's record is unchanged.

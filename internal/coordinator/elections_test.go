@@ -49,7 +49,7 @@ func TestAcquireElection_LeaseExpiresExactlyAfterItsTTL(t *testing.T) {
 		second, won := acquire("b")
 		assert.True(t, won, "it has ended")
 		assert.Greater(t, second.Epoch, first.Epoch)
-		assert.False(t, c.renew(read), "a renewal that read the term before it ended")
+		assert.False(t, c.renewLease(read), "a renewal that read the term before it ended")
 		_, err = c.RenewElection(t.Context(), term)
 		require.ErrorIs(t, err, model.ErrNotHolder)
 	})

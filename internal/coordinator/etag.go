@@ -33,7 +33,7 @@ func etag(r *HeartbeatReply) string {
 		h.number(uint64(r.Directives[i].RequestedAt.UnixNano()))
 	}
 	if list := r.List; list != nil {
-		for _, g := range list.Grants { // a token's config never changes
+		for _, g := range list.Grants { // the config is not hashed, because it never changes for a given token
 			h.text(g.Subscription)
 			h.number(g.Token)
 			if g.ExtraStep != 0 {
@@ -59,7 +59,7 @@ type digest struct{ sum xxhash.Digest }
 func (h *digest) text(all ...string) {
 	for _, s := range all {
 		h.number(uint64(len(s)))
-		_, _ = h.sum.WriteString(s) // it never fails
+		_, _ = h.sum.WriteString(s) // never fails
 	}
 }
 

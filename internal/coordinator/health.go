@@ -12,7 +12,7 @@ import (
 // Health returns the readiness of the store, followed by that of the elector and the bus.
 func (c *Coordinator) Health() []model.PartHealth {
 	store := model.PartHealth{Name: "store", Kind: c.opts.StoreKind, Ready: true, Since: c.createdAt}
-	if engine, can := c.opts.Store.(ledger.Cautious); can {
+	if engine, can := c.opts.Store.(ledger.Inspector); can {
 		store.Caution = engine.Caution()
 		store.Fill = engine.Fill()
 	}
@@ -50,7 +50,7 @@ const stuckAfter = 10 * time.Second
 
 // Stuck reports whether the writer has been computing one ledger entry for too long. Time spent waiting for the store
 // does not count. A stuck process must be restarted.
-func (c *Coordinator) Stuck() bool { return c.ledger.Computing() > stuckAfter }
+func (c *Coordinator) Stuck() bool { return c.ledger.ComputeTime() > stuckAfter }
 
 const stepDownAfter = 10 * time.Second
 
@@ -77,4 +77,4 @@ func (c *Coordinator) stepDownOnFailingWrites(ctx context.Context) {
 
 // CallerRefused records that a replica has refused a caller at one of its own limits. The caller may have been a worker
 // sending a heartbeat, so the monitor restarts all heartbeat timeouts.
-func (c *Coordinator) CallerRefused() { c.monitor.NoteRefusal(monitor.RefusedCallers) }
+func (c *Coordinator) CallerRefused() { c.monitor.CallerRefused(monitor.RefusedCallers) }

@@ -144,7 +144,7 @@ func TestHeldHeartbeat_EndsWhenTheNextOneWouldProveASuspectHealthy(t *testing.T)
 		}
 		require.False(t, record("b").Owned())
 		time.Sleep(20 * time.Second)
-		assert.WithinDuration(t, record("a").Since.Add(failures.MinProof), record("b").Since, 100*time.Millisecond)
+		assert.WithinDuration(t, record("a").Since.Add(failures.MinHealthyRun), record("b").Since, 100*time.Millisecond)
 	})
 }
 
@@ -361,7 +361,7 @@ func TestHoldFor_EndsLongHoldsAtCommonInstants(t *testing.T) {
 			999 * ms: 999 * ms, 1000 * ms: 990 * ms, 4739 * ms: 4690 * ms, 4740 * ms: 4740 * ms,
 			time.Hour: maxHold - 10*ms,
 		} {
-			assert.Equal(t, want, holdFor(&HeartbeatReply{NextHeartbeat: advised}), advised)
+			assert.Equal(t, want, longPollDuration(&HeartbeatReply{NextHeartbeat: advised}), advised)
 		}
 	})
 }

@@ -16,29 +16,29 @@ const maxImported = 1000
 // Import is a part of a group's export.
 type Import struct {
 	Group         string
-	Subscriptions []state.Exported
-	Formers       []state.Former
+	Subscriptions []state.ExportedSubscription
+	Formers       []state.FormerCheckpoint
 	HighestToken  uint64
 	DryRun        bool
 }
 
 // Imported is its effect. NeedsHandoff is true if this cluster's tokens may be below those of the export's cluster.
-type Imported struct {
+type ImportResult struct {
 	placement.ImportCounts
 
 	NeedsHandoff bool
 }
 
 // Import takes several ledger entries. So after an error, a part may be stored, and the caller repeats it.
-func (c *Coordinator) Import(ctx context.Context, in Import) (Imported, error) {
-	err := cmp.Or(c.checkIDs(id{"/group", in.Group}), c.checkImport(&in))
+func (c *Coordinator) Import(ctx context.Context, in Import) (ImportResult, error) {
+	err := cmp.Or(c.checkIDs(idField{"/group", in.Group}), c.checkImport(&in))
 	if err != nil {
-		return Imported{}, err
+		return ImportResult{}, err
 	}
 	v := c.View()
 	tooLow := v.Number < in.HighestToken
-	_, foreign := v.Terms.GapOf(in.HighestToken) // that cluster may have issued higher ones since the export
-	effect := Imported{placement.CountImport(v, c.opts.Now(), in.Group, in.Subscriptions), tooLow || foreign}
+	_, foreign := v.Terms.GapOf(in.HighestToken) // the exporting cluster may have issued higher tokens since the export
+	effect := ImportResult{placement.CountImport(v, c.opts.Now(), in.Group, in.Subscriptions), tooLow || foreign}
 	switch {
 	case in.DryRun:
 		return effect, nil
@@ -48,15 +48,25 @@ func (c *Coordinator) Import(ctx context.Context, in Import) (Imported, error) {
 	}
 	for rest := in.Subscriptions; err == nil && len(rest) > 0; {
 		left := rest
-		rest, err = commit(ctx, c, state.Name(in.Group, "members"), func(d *state.Draft) ([]state.Exported, error) {
-			return c.rules.Placement().Import(d, in.Group, left)
-		})
+		rest, err = commit(
+			ctx,
+			c,
+			state.Name(in.Group, "members"),
+			func(d *state.Draft) ([]state.ExportedSubscription, error) {
+				return c.rules.Placement().Import(d, in.Group, left)
+			},
+		)
 	}
 	for rest := in.Formers; err == nil && len(rest) > 0; {
 		left := rest
-		rest, err = commit(ctx, c, state.Name(in.Group, "members"), func(d *state.Draft) ([]state.Former, error) {
-			return c.rules.Placement().ImportFormers(d, in.Group, left)
-		})
+		rest, err = commit(
+			ctx,
+			c,
+			state.Name(in.Group, "members"),
+			func(d *state.Draft) ([]state.FormerCheckpoint, error) {
+				return c.rules.Placement().ImportFormers(d, in.Group, left)
+			},
+		)
 	}
 	return effect, err
 }
@@ -80,7 +90,7 @@ func (c *Coordinator) checkImport(in *Import) error {
 		f := &in.Formers[i]
 		at := "/former_checkpoints/" + strconv.Itoa(i)
 		c.checkExported(&wrong, at,
-			&state.Exported{
+			&state.ExportedSubscription{
 				Member: model.Member{Subscription: f.Subscription}, Checkpoint: f.Checkpoint, Pause: f.Pause,
 			})
 		if !f.Cause.Known() {
@@ -90,9 +100,9 @@ func (c *Coordinator) checkImport(in *Import) error {
 	return wrong.Err()
 }
 
-func (c *Coordinator) checkExported(wrong *model.FieldErrors, at string, e *state.Exported) {
+func (c *Coordinator) checkExported(wrong *model.FieldErrors, at string, e *state.ExportedSubscription) {
 	c.opts.Limits.CheckListed(wrong, at, e.Member, e.IsMember)
-	if fault := model.CheckpointFault(e.Checkpoint.Value); e.Checkpoint.Value != "" && fault != "" {
+	if fault := model.ValidateCheckpoint(e.Checkpoint.Value); e.Checkpoint.Value != "" && fault != "" {
 		wrong.Add(at+"/checkpoint_json", fmt.Sprintf("of %.80q %s", e.Subscription, fault))
 	}
 	if e.Pause != nil && len(e.Pause.Reason) > maxPauseReason {

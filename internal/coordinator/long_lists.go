@@ -21,7 +21,7 @@ const (
 	longestListWait = 5 * time.Second
 )
 
-type listPace struct {
+type listLimiter struct {
 	mu sync.Mutex
 	// spentUntil is when the budget will have paid for all turns so far.
 	spentUntil time.Time
@@ -30,7 +30,7 @@ type listPace struct {
 }
 
 // until books a turn unless the worker has one, and returns how far off it is. A result of 0 uses the turn up.
-func (p *listPace) until(now time.Time, worker string, names int) time.Duration {
+func (p *listLimiter) reserve(now time.Time, worker string, names int) time.Duration {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if earliest := now.Add(-listBurst); p.spentUntil.Before(earliest) {
@@ -52,7 +52,7 @@ func (p *listPace) until(now time.Time, worker string, names int) time.Duration 
 
 // longListOf returns how many subscriptions a worker owns, or 0 if every reply must have its list. Under
 // when_cut_off: stop, each reply lets the worker run its last list for another timeout.
-func (c *Coordinator) longListOf(hb *model.Heartbeat) int {
+func (c *Coordinator) rateLimitedListSize(hb *model.Heartbeat) int {
 	v := c.View()
 	names := v.Placements.Count(hb.Group, hb.InstanceID)
 	if names < longList || hb.CanServe == nil || v.Workloads.Of(hb.Group).StopWhenCutOff {
@@ -66,12 +66,12 @@ func (c *Coordinator) untilListIsDue(hb *model.Heartbeat, reply *HeartbeatReply)
 	if c.monitor.HasList(reply.name, hb.Incarnation) {
 		return 0
 	}
-	names := c.longListOf(hb)
+	names := c.rateLimitedListSize(hb)
 	// A draining worker has a deadline.
 	if names == 0 || reply.Outcome == model.OutcomeIgnoredStale || reply.Status == model.StatusDraining {
 		return 0
 	}
-	return c.lists.until(c.opts.Now(), reply.name, names)
+	return c.lists.reserve(c.opts.Now(), reply.name, names)
 }
 
 // omitKnownList leaves only the revision of a list whose etag the worker has quoted. The worker must ask for that,
@@ -79,7 +79,8 @@ func (c *Coordinator) untilListIsDue(hb *model.Heartbeat, reply *HeartbeatReply)
 // details of starts and stops, or what a new leader supports, so those lists are sent again.
 func (c *Coordinator) omitKnownList(hb *model.Heartbeat, seen string, reply *HeartbeatReply) {
 	list := reply.List
-	if !hb.KeepsList || reply.ETag != seen || list == nil || uint64(hb.Follows) <= reply.term || c.longListOf(hb) == 0 {
+	if !hb.KeepsList || reply.ETag != seen || list == nil || uint64(hb.Follows) <= reply.term ||
+		c.rateLimitedListSize(hb) == 0 {
 		return
 	}
 	starts := func(g model.Grant) bool { return g.Checkpoint != nil }

@@ -15,18 +15,18 @@ import (
 
 func TestListPace_GivesTurnsInOrderOnceTheBurstIsSpent(t *testing.T) {
 	t.Parallel()
-	var pace listPace
+	var pace listLimiter
 	now := time.Now()
 	const second = 10_000 // names
 	var waits []time.Duration
 	for i := range 13 {
-		waits = append(waits, pace.until(now, strconv.Itoa(i), second)/time.Second)
+		waits = append(waits, pace.reserve(now, strconv.Itoa(i), second)/time.Second)
 	}
 	assert.Equal(t, []time.Duration{0, 0, 0, 0, 0, 0, 1, 2, 3, 4, 5, 5, 5}, waits)
-	assert.Equal(t, time.Second, pace.until(now.Add(time.Second), "7", second), "a new request keeps the turn")
-	assert.Zero(t, pace.until(now.Add(2*time.Second), "7", second))
-	assert.Equal(t, 4*time.Second, pace.until(now.Add(2*time.Second), "7", second), "the turn is used up")
-	assert.Zero(t, pace.until(now.Add(time.Minute), "new", second))
+	assert.Equal(t, time.Second, pace.reserve(now.Add(time.Second), "7", second), "a new request keeps the turn")
+	assert.Zero(t, pace.reserve(now.Add(2*time.Second), "7", second))
+	assert.Equal(t, 4*time.Second, pace.reserve(now.Add(2*time.Second), "7", second), "the turn is used up")
+	assert.Zero(t, pace.reserve(now.Add(time.Minute), "new", second))
 	assert.Empty(t, pace.turns, "the turns of workers that never came back")
 }
 

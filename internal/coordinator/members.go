@@ -45,7 +45,7 @@ func (c *Coordinator) PutMember(ctx context.Context, group string, m model.Membe
 
 // RemoveMember removes one member, or returns ErrNotFound.
 func (c *Coordinator) RemoveMember(ctx context.Context, k model.SubscriptionKey) error {
-	if err := c.checkIDs(id{"/name", k.Subscription}); err != nil {
+	if err := c.checkIDs(idField{"/name", k.Subscription}); err != nil {
 		return err
 	}
 	counts, err := c.EditMembers(ctx, k.Group, model.MemberEdit{Remove: []string{k.Subscription}})

@@ -12,9 +12,9 @@ import (
 
 // Move begins to move a subscription to a worker, and pins it there. If to is "", the rules choose the worker.
 func (c *Coordinator) Move(ctx context.Context, k model.SubscriptionKey, to string) (query.Placement, error) {
-	ids := []id{{"/group", k.Group}, {"/name", k.Subscription}}
+	ids := []idField{{"/group", k.Group}, {"/name", k.Subscription}}
 	if to != "" {
-		ids = append(ids, id{"/to", to})
+		ids = append(ids, idField{"/to", to})
 	}
 	if err := c.checkIDs(ids...); err != nil {
 		return query.Placement{}, err

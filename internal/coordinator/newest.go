@@ -19,13 +19,13 @@ import (
 type repeatKey struct{ lane, instanceID, incarnation string }
 
 // request is the content of a worker's request.
-type request[R any] interface {
+type supersedable[R any] interface {
 	// covers reports whether an earlier request is needless beside this one.
-	covers(earlier R) bool
+	supersedes(earlier R) bool
 }
 
 // newest has at most one waiting command for each key.
-type newest[R request[R], T any] struct {
+type coalescer[R supersedable[R], T any] struct {
 	mu      sync.Mutex
 	waiting map[repeatKey]*sharedCommand[R, T]
 }
@@ -41,23 +41,23 @@ type sharedCommand[R, T any] struct {
 
 // record applies a change, or another with the same key: a later one that covers it, or an earlier one that it does not
 // cover.
-func (n *newest[R, T]) record(
+func (n *coalescer[R, T]) submit(
 	ctx context.Context, c *Coordinator, key repeatKey, content R, change func(*state.Draft) (T, error),
 ) (T, error) {
 	shared := n.join(key, content, change)
-	result, err := record(ctx, c, key.lane, func(d *state.Draft) (T, error) {
+	result, err := commitDetached(ctx, c, key.lane, func(d *state.Draft) (T, error) {
 		if apply := n.take(key, shared); apply != nil {
 			shared.result, shared.err = apply(d)
 		}
 		return shared.result, shared.err
 	})
-	if errors.Is(err, ledger.ErrBusy) || errors.Is(err, model.ErrNotLeading) { // the writer will not take it
-		n.seal(key)
+	if errors.Is(err, ledger.ErrBusy) || errors.Is(err, model.ErrNotLeading) { // the writer will never run this command
+		n.stopMerging(key)
 	}
 	return result, err
 }
 
-func (n *newest[R, T]) join(key repeatKey, content R, change func(*state.Draft) (T, error)) *sharedCommand[R, T] {
+func (n *coalescer[R, T]) join(key repeatKey, content R, change func(*state.Draft) (T, error)) *sharedCommand[R, T] {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if n.waiting == nil {
@@ -65,9 +65,9 @@ func (n *newest[R, T]) join(key repeatKey, content R, change func(*state.Draft) 
 	}
 	shared := n.waiting[key]
 	if shared == nil {
-		shared = &sharedCommand[R, T]{err: ledger.ErrBroken} // that error stays after a panic
+		shared = &sharedCommand[R, T]{err: ledger.ErrPanicked} // this error remains if the change panics
 		n.waiting[key] = shared
-	} else if !content.covers(shared.content) {
+	} else if !content.supersedes(shared.content) {
 		return shared
 	}
 	shared.content = content
@@ -75,7 +75,7 @@ func (n *newest[R, T]) join(key repeatKey, content R, change func(*state.Draft) 
 	return shared
 }
 
-func (n *newest[R, T]) take(key repeatKey, shared *sharedCommand[R, T]) func(*state.Draft) (T, error) {
+func (n *coalescer[R, T]) take(key repeatKey, shared *sharedCommand[R, T]) func(*state.Draft) (T, error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if n.waiting[key] == shared {
@@ -87,32 +87,32 @@ func (n *newest[R, T]) take(key repeatKey, shared *sharedCommand[R, T]) func(*st
 }
 
 // seal makes the next request with a key wait for a turn of its own.
-func (n *newest[R, T]) seal(key repeatKey) {
+func (n *coalescer[R, T]) stopMerging(key repeatKey) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	delete(n.waiting, key)
 }
 
 // reset forgets the commands of a term that has ended.
-func (n *newest[R, T]) reset() {
+func (n *coalescer[R, T]) reset() {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.waiting = nil
 }
 
 // report is the place of a heartbeat among those of its process. Each repeats that worker's whole state.
-type report struct {
+type heartbeatOrder struct {
 	follows int64
 	sentAt  time.Time
 }
 
-func (r report) covers(earlier report) bool {
+func (r heartbeatOrder) supersedes(earlier heartbeatOrder) bool {
 	return r.follows >= earlier.follows && !r.sentAt.Before(earlier.sentAt)
 }
 
 type saveList []model.Save
 
-func (l saveList) covers(earlier saveList) bool {
+func (l saveList) supersedes(earlier saveList) bool {
 	byName := make(map[string]*model.Save, len(l))
 	for i := range l {
 		byName[l[i].Subscription] = &l[i]

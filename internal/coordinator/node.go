@@ -69,7 +69,7 @@ func (c *Coordinator) DrainNode(ctx context.Context, n NodeNotice) (NodeDrain, e
 	all.SetLimit(nodeCommits)
 	for i := range found.Items {
 		all.Go(func() (err error) {
-			replies[i], err = c.HandleShutdown(committing, announcement(&n, &found.Items[i], metadata))
+			replies[i], err = c.HandleShutdown(committing, shutdownForNode(&n, &found.Items[i], metadata))
 			return err
 		})
 	}
@@ -112,7 +112,7 @@ func (c *Coordinator) checkNotice(n *NodeNotice) (json.RawMessage, error) {
 	return raw, nil
 }
 
-func announcement(n *NodeNotice, p *query.Peer, metadata json.RawMessage) model.Shutdown {
+func shutdownForNode(n *NodeNotice, p *query.Peer, metadata json.RawMessage) model.Shutdown {
 	a := model.Shutdown{
 		Group: p.Group, InstanceID: p.InstanceID, Incarnation: p.Incarnation, Intent: n.Intent,
 		DrainTimeout: n.Window, HasDrainTimeout: true, Metadata: metadata, OnBehalf: true,

@@ -74,7 +74,7 @@ func TestStoreChange_WaitsForTheWriterIfTheHeartbeatRevealsARestore(t *testing.T
 		hb.Follows = int64(neverIssued)
 		_, err = c.Heartbeat(t.Context(), hb)
 		require.NoError(t, err)
-		assert.Equal(t, neverIssued, c.View().VoidUpTo(model.DefaultGroup))
+		assert.Equal(t, neverIssued, c.View().LastVoidToken(model.DefaultGroup))
 	})
 }
 

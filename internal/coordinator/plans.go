@@ -30,7 +30,7 @@ type AutoAssign struct {
 func (c *Coordinator) MakePlan(ctx context.Context, r PlanRequest) (state.Plan, error) {
 	r.Group = cmp.Or(r.Group, model.DefaultGroup)
 	r.Strategy = cmp.Or(r.Strategy, model.StrategyLeastLoaded)
-	if err := c.checkIDs(id{"/group", r.Group}); err != nil {
+	if err := c.checkIDs(idField{"/group", r.Group}); err != nil {
 		return state.Plan{}, err
 	}
 	if !slices.Contains(model.Strategies(), r.Strategy) {
@@ -54,7 +54,7 @@ func (c *Coordinator) ApplyPlan(ctx context.Context, id string) (state.Plan, err
 	}
 	return commit(ctx, c, lane, func(d *state.Draft) (state.Plan, error) {
 		if max(d.Peers.Changed(), d.Assignments.Changed(), d.Directives.Changed()) > v.Number {
-			basis = takeover.CurrentBasis(&d.State, id) // a peer may have joined while this command waited
+			basis = takeover.CurrentBasis(&d.State, id) // a peer may have joined while this command was queued
 		}
 		r, refused := c.rules.Takeover().ApplyPlan(d, id, basis)
 		if refused != nil {

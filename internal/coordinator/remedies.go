@@ -52,7 +52,10 @@ func (c *Coordinator) Remedy(ctx context.Context, group string, names []string, 
 
 // RemedyOne applies an operator's order to one subscription, and returns that subscription.
 func (c *Coordinator) RemedyOne(ctx context.Context, k model.SubscriptionKey, m model.Remedy) (query.Placement, error) {
-	if err := cmp.Or(checkRemedy(m), c.checkIDs(id{"/group", k.Group}, id{"/name", k.Subscription})); err != nil {
+	if err := cmp.Or(
+		checkRemedy(m),
+		c.checkIDs(idField{"/group", k.Group}, idField{"/name", k.Subscription}),
+	); err != nil {
 		return query.Placement{}, err
 	}
 	name := state.Name(k.Group, k.Subscription)
@@ -77,7 +80,7 @@ func (c *Coordinator) RemedyOne(ctx context.Context, k model.SubscriptionKey, m 
 }
 
 // Choose returns the names for which a list of names and ranges stands. It fails if the group lacks one of them.
-func (c *Coordinator) Choose(group string, patterns []string) ([]string, error) {
+func (c *Coordinator) ExpandNames(group string, patterns []string) ([]string, error) {
 	if err := c.opts.Limits.CheckPatterns("/subscriptions", patterns); err != nil {
 		return nil, err
 	}

@@ -109,7 +109,7 @@ func (c *Coordinator) load(ctx context.Context, session string) (err error) {
 
 func (c *Coordinator) serve(ctx context.Context, leaderlessSince time.Time) error {
 	if c.View().Groups().Len > 0 {
-		c.monitor.NoteLeaderless(leaderlessSince)
+		c.monitor.RecordLeaderless(leaderlessSince)
 	}
 	c.opts.Logger.Info("leading", "identity", c.opts.Elector.Identity(), "epoch", c.term.epoch.Load())
 	return c.Lead(ctx)
@@ -175,10 +175,10 @@ func (c *Coordinator) Tick() {
 	// A term outlasts an outage of the store if a write is being retried. Until the leader has renewed its lock, it
 	// refuses all heartbeats, so that time must not count against the workers.
 	if !c.opts.Elector.IsLeader() {
-		c.monitor.NoteRefusal(monitor.NoLeader)
+		c.monitor.CallerRefused(monitor.NoLeader)
 	}
 	c.monitor.Tick()
-	c.monitor.NoteDelay(c.writerDelay())
+	c.monitor.RecordWriterDelay(c.writerDelay())
 }
 
 // writerDelay is how far the writer is behind. An outage of the store is no overload, and has its own rules.
@@ -186,12 +186,12 @@ func (c *Coordinator) writerDelay() time.Duration {
 	if c.ledger.StoreOutage() != nil {
 		return 0
 	}
-	return c.ledger.Delay()
+	return c.ledger.QueueDelay()
 }
 
 // Turn applies the queued commands and the expired timeouts, and stores the result as one ledger entry. It is for tests
 // that control time.
-func (c *Coordinator) Turn(ctx context.Context) error { return c.ledger.Turn(ctx, c.opts.Now()) }
+func (c *Coordinator) Turn(ctx context.Context) error { return c.ledger.WriteEntry(ctx, c.opts.Now()) }
 
 // Leader returns which replica leads, and its epoch.
 func (c *Coordinator) Leader() query.Leader {
@@ -207,7 +207,7 @@ func (c *Coordinator) Handoff(ctx context.Context) (bool, error) {
 	if !c.opts.Elector.IsLeader() {
 		return false, nil
 	}
-	c.auditUnstored(ctx, model.Change{Kind: "replica", Name: c.opts.Elector.Identity()})
+	c.auditAction(ctx, model.Change{Kind: "replica", Name: c.opts.Elector.Identity()})
 	if err := c.opts.Elector.Release(ctx); err != nil {
 		return false, fmt.Errorf("hand leadership over: %w", err)
 	}

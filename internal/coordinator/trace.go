@@ -25,7 +25,7 @@ func traceparent(ctx context.Context) string {
 
 // troubleTraces starts the traces of crashes, failed runs and alarms, which no traced request causes. Only the ledger's
 // writer uses it.
-type troubleTraces struct {
+type problemTracer struct {
 	tracer trace.Tracer
 	// entry is the number of the ledger entry to which the traces in byWorker belong.
 	entry    uint64
@@ -33,16 +33,16 @@ type troubleTraces struct {
 }
 
 // traceOf returns the traceparent for an event, or "". A worker's events in one ledger entry share a trace.
-func (t *troubleTraces) traceOf(d *state.Draft, e *model.Event) string {
+func (t *problemTracer) traceOf(d *state.Draft, e *model.Event) string {
 	if t.entry != d.Number {
 		t.entry = d.Number
 		t.byWorker = nil
 	}
-	if len(t.byWorker) == 0 && !isTrouble(e) {
+	if len(t.byWorker) == 0 && !isProblemEvent(e) {
 		return ""
 	}
 	worker := state.Name(e.Data.Group, e.Data.InstanceID)
-	if parent, begun := t.byWorker[worker]; begun || !isTrouble(e) {
+	if parent, begun := t.byWorker[worker]; begun || !isProblemEvent(e) {
 		return parent
 	}
 	ctx, span := t.tracer.Start(context.Background(), string(e.Type), trace.WithAttributes(
@@ -56,7 +56,7 @@ func (t *troubleTraces) traceOf(d *state.Draft, e *model.Event) string {
 	return t.byWorker[worker]
 }
 
-func isTrouble(e *model.Event) bool {
+func isProblemEvent(e *model.Event) bool {
 	isCrash := e.Type == model.EventPeerStale ||
 		e.Type == model.EventOrphanDetected && e.Data.Cause == model.StatusStale
 	return isCrash || e.Type == model.EventRunFailed || notify.RaisesAlarm(e.Type)

@@ -20,7 +20,7 @@ type WorkloadChange struct {
 
 // Declare replaces a group's workload. A dry run stores nothing, and predicts which subscriptions would move.
 func (c *Coordinator) Declare(ctx context.Context, w model.Workload, dryRun bool) (WorkloadChange, error) {
-	w.Subscriptions = model.FoldDuplicates(w.Subscriptions)
+	w.Subscriptions = model.RemoveDuplicates(w.Subscriptions)
 	if err := c.opts.Limits.CheckWorkload(&w); err != nil {
 		return WorkloadChange{}, err
 	}

@@ -30,7 +30,7 @@ const (
 )
 
 // Retries returns the waits after consecutive failures of a lock's engine.
-func Retries() *backoff.ExponentialBackOff {
+func NewBackOff() *backoff.ExponentialBackOff {
 	return &backoff.ExponentialBackOff{
 		InitialInterval: 100 * time.Millisecond, MaxInterval: maxAttemptWait, Multiplier: 2,
 	}
@@ -46,9 +46,9 @@ func (e *Elector) Run(ctx context.Context) error {
 // campaign goes through the states until ctx ends. A missing key ends it only at the start. Later, the key file may
 // still be on its way.
 func (e *Elector) campaign(ctx context.Context) error {
-	retry := Retries()
+	retry := NewBackOff()
 	for ctx.Err() == nil {
-		maxWait, err := e.round(ctx, retry)
+		maxWait, err := e.campaignOnce(ctx, retry)
 		if err == nil || errors.Is(err, errReleased) {
 			retry.Reset()
 			continue
@@ -63,19 +63,19 @@ func (e *Elector) campaign(ctx context.Context) error {
 		retry.MaxInterval = min(2*maxWait, maxAttemptWait) // the next wait is at most twice this one
 		wait := min(retry.NextBackOff(), maxWait)
 		e.options.Logger.Debug("campaign failed", "error", err, "retry_in", wait)
-		Pause(ctx, wait)
+		Sleep(ctx, wait)
 	}
 	return nil
 }
 
 // round goes through the states once. It resets retry when it sees another leader. After an error, maxWait limits
 // the wait before the next round.
-func (e *Elector) round(ctx context.Context, retry backoff.BackOff) (maxWait time.Duration, err error) {
+func (e *Elector) campaignOnce(ctx context.Context, retry backoff.BackOff) (maxWait time.Duration, err error) {
 	e.mu.Lock()
 	t := e.term
 	e.mu.Unlock()
 	if t != nil {
-		lead(ctx, t)
+		awaitTermEnd(ctx, t)
 		return 0, nil
 	}
 	if err := e.watchLeader(ctx, retry); err != nil || ctx.Err() != nil {
@@ -86,7 +86,7 @@ func (e *Elector) round(ctx context.Context, retry backoff.BackOff) (maxWait tim
 }
 
 // lead waits for the term's end.
-func lead(ctx context.Context, t *term) {
+func awaitTermEnd(ctx context.Context, t *term) {
 	select {
 	case <-t.done:
 	case <-ctx.Done():
@@ -98,7 +98,7 @@ func (e *Elector) watchLeader(ctx context.Context, retry backoff.BackOff) error 
 	var index uint64
 	for ctx.Err() == nil {
 		wait := longPoll
-		if left := e.abstains(); left > 0 {
+		if left := e.abstentionLeft(); left > 0 {
 			wait = min(wait, left)
 		}
 		seen, err := e.options.Lock.Read(ctx, index, wait)
@@ -106,8 +106,8 @@ func (e *Elector) watchLeader(ctx context.Context, retry backoff.BackOff) error 
 			e.observe(LockState{}) // the leader is unknown now
 			return err
 		}
-		if own := e.abandoned.Load(); own != nil && own.Session == seen.Session { // or it holds the lock for its TTL
-			cleanup, cancel := e.outliving(ctx)
+		if own := e.abandoned.Load(); own != nil && own.Session == seen.Session {
+			cleanup, cancel := e.detachedContext(ctx)
 			err = e.free(cleanup, *own)
 			cancel()
 			if err != nil {
@@ -120,20 +120,20 @@ func (e *Elector) watchLeader(ctx context.Context, retry backoff.BackOff) error 
 		}
 		e.setHealth(nil)
 		e.observe(seen)
-		left := e.abstains()
+		left := e.abstentionLeft()
 		if seen.Session == "" && left <= 0 {
 			return nil
 		}
 		index = seen.Index
 		if index == 0 {
-			Pause(ctx, pollInterval)
+			Sleep(ctx, pollInterval)
 		}
 	}
 	return nil
 }
 
 // abstains returns for how much longer this replica stays out of the election.
-func (e *Elector) abstains() time.Duration {
+func (e *Elector) abstentionLeft() time.Duration {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	return max(time.Until(e.abstainUntil), time.Until(e.barredUntil))
@@ -158,14 +158,14 @@ func (e *Elector) observe(seen LockState) {
 	if seen.Session != "" {
 		e.leader = seen.Holder.Identity
 		e.address = seen.Holder.Address
-		if seen.Holder.Epoch == 0 { // it is still loading the store
+		if seen.Holder.Epoch == 0 { // the new leader is still loading the store
 			e.address = ports.Address{}
 		}
 		if seen.Holder.Identity != e.options.Identity {
 			e.abstainUntil = time.Time{} // the handoff is done
 		}
 	}
-	if problem := e.address.Foreign(e.options.Installation); problem != "" && address != e.address {
+	if problem := e.address.ForeignInstallation(e.options.Installation); problem != "" && address != e.address {
 		e.options.Logger.Error("the leader belongs to another installation", "reason", problem)
 	}
 	e.epoch = max(e.epoch, seen.Holder.Epoch)
@@ -176,11 +176,11 @@ func (e *Elector) observe(seen LockState) {
 
 // compete takes the lock, unless another replica holds it. It reports the leadership only after it has taken the epoch,
 // and frees the lock if that fails.
-func (e *Elector) compete(ctx context.Context) (bool, error) {
-	if held, err := e.look(ctx); err != nil || held {
+func (e *Elector) tryLead(ctx context.Context) (bool, error) {
+	if held, err := e.readLock(ctx); err != nil || held {
 		return false, err
 	}
-	locking, locked := Within(ctx, e.acquireTimeout())
+	locking, locked := WithTimeout(ctx, e.acquireTimeout())
 	defer locked()
 	h := Holder{Identity: e.options.Identity}
 	h.URL = e.options.URL(locking)
@@ -189,16 +189,16 @@ func (e *Elector) compete(ctx context.Context) (bool, error) {
 	session, taken, err := e.options.Lock.Take(locking, h)
 	fence := model.Fence{Session: session}
 	if taken {
-		if err = e.enter(ctx, &fence, h); err == nil {
+		if err = e.startLeading(ctx, &fence, h); err == nil {
 			return true, nil
 		}
 	} else if err == nil {
-		_, err = e.look(ctx)
+		_, err = e.readLock(ctx)
 	}
 	if session == "" {
 		return false, err
 	}
-	cleanup, cancel := e.outliving(ctx)
+	cleanup, cancel := e.detachedContext(ctx)
 	defer cancel()
 	if freeErr := e.free(cleanup, fence); err == nil && freeErr != nil {
 		e.options.Logger.Warn("session not destroyed; it ends by its TTL", "session", session, "error", freeErr)
@@ -207,7 +207,7 @@ func (e *Elector) compete(ctx context.Context) (bool, error) {
 }
 
 // look reads the lock once.
-func (e *Elector) look(ctx context.Context) (held bool, err error) {
+func (e *Elector) readLock(ctx context.Context) (held bool, err error) {
 	seen, err := e.options.Lock.Read(ctx, 0, 0)
 	e.observe(seen)
 	return seen.Session != "", err
@@ -220,14 +220,14 @@ func (e *Elector) free(ctx context.Context, fence model.Fence) error {
 }
 
 // enter takes the epoch, announces it to the followers, and begins the term.
-func (e *Elector) enter(ctx context.Context, fence *model.Fence, h Holder) error {
+func (e *Elector) startLeading(ctx context.Context, fence *model.Fence, h Holder) error {
 	epoch, err := e.takeEpoch(ctx, *fence)
 	if err != nil {
 		return err
 	}
 	fence.Epoch = epoch
 	h.Epoch = epoch
-	ctx, cancel := Within(ctx, max(e.acquireTimeout(), e.options.TrustWindow))
+	ctx, cancel := WithTimeout(ctx, max(e.acquireTimeout(), e.options.TrustWindow))
 	defer cancel()
 	seen := e.options.Elapsed()
 	if err := e.options.Lock.Announce(ctx, fence.Session, h); err != nil {
@@ -243,8 +243,8 @@ func (e *Elector) takeEpoch(ctx context.Context, fence model.Fence) (uint64, err
 	var renewing sync.WaitGroup
 	defer func() { end(nil); renewing.Wait() }()
 	renewing.Go(func() {
-		for Pause(ctx, e.options.RenewEvery); ctx.Err() == nil; Pause(ctx, e.options.RenewEvery) {
-			once, cancel := Within(ctx, loadingTimeout)
+		for Sleep(ctx, e.options.RenewEvery); ctx.Err() == nil; Sleep(ctx, e.options.RenewEvery) {
+			once, cancel := WithTimeout(ctx, loadingTimeout)
 			if err := e.options.Lock.Renew(once, fence.Session); errors.Is(err, ErrLost) {
 				end(err)
 			}
@@ -255,7 +255,7 @@ func (e *Elector) takeEpoch(ctx context.Context, fence model.Fence) (uint64, err
 }
 
 // Pause waits for d or the end of ctx.
-func Pause(ctx context.Context, d time.Duration) {
+func Sleep(ctx context.Context, d time.Duration) {
 	timer := time.NewTimer(d)
 	defer timer.Stop()
 	select {

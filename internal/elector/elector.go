@@ -133,18 +133,18 @@ func (e *Elector) Epoch() uint64 {
 func (e *Elector) TryAcquire(ctx context.Context) (bool, error) {
 	ctx, release := context.WithCancelCause(ctx)
 	defer release(nil)
-	bounded, cancel := Within(ctx, e.acquireTimeout())
+	bounded, cancel := WithTimeout(ctx, e.acquireTimeout())
 	defer cancel()
-	if err := e.takeTurn(bounded); err != nil {
+	if err := e.lockAttempt(bounded); err != nil {
 		return false, fmt.Errorf("acquire leadership: %w", err)
 	}
-	defer e.endTurn()
+	defer e.unlockAttempt()
 	if e.IsLeader() {
 		return true, nil
 	}
 	e.setAttempt(release)
 	defer e.setAttempt(nil)
-	leads, err := e.compete(ctx)
+	leads, err := e.tryLead(ctx)
 	e.setHealth(err)
 	if err != nil {
 		return false, fmt.Errorf("acquire leadership: %w", err)
@@ -152,7 +152,7 @@ func (e *Elector) TryAcquire(ctx context.Context) (bool, error) {
 	return leads, nil
 }
 
-func (e *Elector) takeTurn(ctx context.Context) error {
+func (e *Elector) lockAttempt(ctx context.Context) error {
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
 	}
@@ -164,7 +164,7 @@ func (e *Elector) takeTurn(ctx context.Context) error {
 	}
 }
 
-func (e *Elector) endTurn() { <-e.attempt }
+func (e *Elector) unlockAttempt() { <-e.attempt }
 
 func (e *Elector) setAttempt(cancel context.CancelCauseFunc) {
 	e.mu.Lock()
@@ -175,7 +175,7 @@ func (e *Elector) setAttempt(cancel context.CancelCauseFunc) {
 // Release implements ports.Elector. This replica stops leading at once; freeing the lock takes at most 2 s. Run then
 // stays out of the election for a while. To stop for good, end Run's context instead.
 func (e *Elector) Release(ctx context.Context) error {
-	ctx, cancel := e.outliving(ctx)
+	ctx, cancel := e.detachedContext(ctx)
 	defer cancel()
 	t := e.endTerm(nil)
 	e.mu.Lock()
@@ -186,10 +186,10 @@ func (e *Elector) Release(ctx context.Context) error {
 		e.cancelAttempt(errReleased)
 	}
 	e.mu.Unlock()
-	if err := e.takeTurn(ctx); err != nil {
+	if err := e.lockAttempt(ctx); err != nil {
 		return fmt.Errorf("release leadership: %w", err)
 	}
-	defer e.endTurn()
+	defer e.unlockAttempt()
 	if t == nil {
 		return nil
 	}

@@ -79,13 +79,13 @@ type Options struct {
 const DefaultAbstain = 5 * time.Second
 
 // Within returns a context for a request to the store, with a timeout.
-func Within(ctx context.Context, d time.Duration) (context.Context, context.CancelFunc) {
+func WithTimeout(ctx context.Context, d time.Duration) (context.Context, context.CancelFunc) {
 	return context.WithTimeoutCause(ctx, d, fmt.Errorf("no answer within %v: %w", d, model.ErrUnavailable))
 }
 
 // Outliving returns a context for a request that must reach the store even if this replica stops meanwhile.
-func Outliving(ctx context.Context) (context.Context, context.CancelFunc) {
-	return Within(context.WithoutCancel(ctx), releaseTimeout)
+func DetachedContext(ctx context.Context) (context.Context, context.CancelFunc) {
+	return WithTimeout(context.WithoutCancel(ctx), releaseTimeout)
 }
 
 func (e *Elector) acquireTimeout() time.Duration {
@@ -93,6 +93,6 @@ func (e *Elector) acquireTimeout() time.Duration {
 }
 
 // outliving is Outliving with the elector's own timeout.
-func (e *Elector) outliving(ctx context.Context) (context.Context, context.CancelFunc) {
-	return Within(context.WithoutCancel(ctx), cmp.Or(e.options.RequestTimeout, releaseTimeout))
+func (e *Elector) detachedContext(ctx context.Context) (context.Context, context.CancelFunc) {
+	return WithTimeout(context.WithoutCancel(ctx), cmp.Or(e.options.RequestTimeout, releaseTimeout))
 }

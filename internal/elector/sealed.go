@@ -23,10 +23,10 @@ type sealedLock struct {
 	keys      func() seal.Keys
 	announced atomic.Pointer[announcement]
 	// opened is the last secret that was read. A Lock may cache it for a whole session, and so outlast its key.
-	opened atomic.Pointer[opening]
+	opened atomic.Pointer[decryptedSecret]
 }
 
-type opening struct{ sealed, secret string }
+type decryptedSecret struct{ sealed, secret string }
 
 // announcement is what the lock has, and under which key.
 type announcement struct {
@@ -84,6 +84,6 @@ func (l *sealedLock) Read(ctx context.Context, index uint64, wait time.Duration)
 		return LockState{}, fmt.Errorf("read the secret of the leader %q: %w", seen.Holder.Identity, err)
 	}
 	seen.Holder.Secret = string(secret)
-	l.opened.Store(&opening{text, seen.Holder.Secret})
+	l.opened.Store(&decryptedSecret{text, seen.Holder.Secret})
 	return seen, nil
 }

@@ -18,7 +18,7 @@ type term struct {
 	// announced is true if the log last called this replica the leader.
 	announced bool
 	// doubt fires at until.
-	doubt *time.Timer
+	expiryTimer *time.Timer
 
 	cancel context.CancelFunc
 	done   chan struct{}
@@ -42,7 +42,7 @@ func (e *Elector) begin(fence model.Fence, address ports.Address, seen time.Dura
 	e.leader = e.options.Identity
 	e.address = address
 	e.epoch = max(e.epoch, fence.Epoch)
-	t.doubt = time.AfterFunc(e.options.TrustWindow, func() { e.expire(t) })
+	t.expiryTimer = time.AfterFunc(e.options.TrustWindow, func() { e.expire(t) })
 	e.extendLeadership(t, seen)
 	go e.keepRenewing(ctx, t)
 }
@@ -68,7 +68,7 @@ func (e *Elector) keepRenewing(ctx context.Context, t *term) {
 // term.
 func (e *Elector) renew(ctx context.Context, t *term) error {
 	seen := t.elapsed()
-	ctx, cancel := Within(ctx, e.options.TrustWindow)
+	ctx, cancel := WithTimeout(ctx, e.options.TrustWindow)
 	defer cancel()
 	err := e.options.Lock.Renew(ctx, t.fence.Session)
 	switch {
@@ -93,11 +93,11 @@ func (e *Elector) extendLeadership(t *term, seen time.Duration) {
 	if e.term != t {
 		return
 	}
-	if !t.trusted() { // also if a pause kept the timer from firing
+	if !t.trusted() { // the timer may not have fired if the process was frozen
 		defer e.Notify()
 	}
 	t.until = max(t.until, seen+e.options.TrustWindow)
-	t.doubt.Reset(t.until - t.elapsed())
+	t.expiryTimer.Reset(t.until - t.elapsed())
 	e.announce(t)
 }
 
@@ -137,7 +137,7 @@ func (e *Elector) endTerm(t *term) *term {
 	e.term = nil
 	e.leader = ""
 	e.address = ports.Address{}
-	t.doubt.Stop()
+	t.expiryTimer.Stop()
 	t.cancel()
 	e.options.Logger.Info("leadership lost", "identity", e.options.Identity, "epoch", t.fence.Epoch)
 	e.Notify()

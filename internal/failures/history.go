@@ -20,7 +20,7 @@ type History struct {
 	// FirstFailing is only for a released leader: see state/placement_released.go.
 	FirstFailing *string `json:"first_failing,omitempty"`
 	// Marks is set while the subscription's bad runs count against the new version of the group's rollout.
-	Marks *Marks `json:"marks,omitempty"`
+	VersionFailures *VersionFailures `json:"marks,omitempty"`
 	// Exempt is true if the current streak is not the fault of a new version. Read it with ExemptIn.
 	Exempt bool `json:"exempt,omitempty"`
 	// Failures counts the handler's consecutive failures. Each one doubles the wait before the next grant. A run that
@@ -117,12 +117,12 @@ func (h *History) Add(bad BadRun) {
 }
 
 // Pardon forgets the crash at an index of BadRuns, whose process was only unreachable. That also ends a rest.
-func (h *History) Pardon(i int) (restEnded bool) {
+func (h *History) WithdrawCrash(i int) (restEnded bool) {
 	crashedAt := h.BadRuns[i].At
 	if i >= len(h.BadRuns)-h.Streak {
 		h.Streak--
 	}
-	h.keepMarks(func(at time.Time) bool { return !at.Equal(crashedAt) })
+	h.keepVersionFailures(func(at time.Time) bool { return !at.Equal(crashedAt) })
 	h.BadRuns = slices.Concat(h.BadRuns[:i], h.BadRuns[i+1:])
 	if !h.Resting {
 		return false
@@ -163,5 +163,5 @@ func (h *History) Reset() {
 	h.ResetBackoff()
 	h.BadRuns = nil
 	h.Streak = 0
-	h.Marks = nil
+	h.VersionFailures = nil
 }

@@ -43,10 +43,10 @@ func TestProve_EndsAStreakAfterTwiceItsLongestRetry(t *testing.T) {
 		"a run of over 5 min":      {[]BadRun{failed("", 0, longRun+1)}, 10 * time.Second},
 		"a run beside the suspect": {[]BadRun{{Lasted: time.Minute, Suspects: Bystander}}, 10 * time.Second},
 	} {
-		s := Standing{History: streakOf(c.runs...), Serving: true, Since: at(10)}
-		_, ended := s.Prove(s.Since.Add(c.proof-1), false)
+		s := Status{History: streakOf(c.runs...), Serving: true, Since: at(10)}
+		_, ended := s.ApplyHeartbeat(s.Since.Add(c.proof-1), false)
 		assert.False(t, ended, name)
-		recovery, ended := s.Prove(s.Since.Add(c.proof), false)
+		recovery, ended := s.ApplyHeartbeat(s.Since.Add(c.proof), false)
 		assert.True(t, ended, name)
 		assert.Equal(t, c.runs[0].At, recovery.Onset, name)
 		assert.Zero(t, s.Streak, name)
@@ -56,14 +56,14 @@ func TestProve_EndsAStreakAfterTwiceItsLongestRetry(t *testing.T) {
 func TestProve_ASuccessfulStepEndsFailuresButNoCrashes(t *testing.T) {
 	t.Parallel()
 	for _, run := range []BadRun{failed("", 0, 0), crashed("", 0)} {
-		_, ended := Standing{History: streakOf(run), Serving: true, Since: at(1)}.Prove(at(1), true)
+		_, ended := Status{History: streakOf(run), Serving: true, Since: at(1)}.ApplyHeartbeat(at(1), true)
 		assert.Equal(t, run.Failed, ended)
 	}
 }
 
 func TestIsPoison_NeedsThreeCrashesAloneAndAHealthyNeighbour(t *testing.T) {
 	t.Parallel()
-	healthy := Neighbour{History: streakOf(), Served: MinProof}
+	healthy := Neighbour{History: streakOf(), Served: MinHealthyRun}
 	for name, c := range map[string]struct {
 		crashes, suspects int
 		neighbour         Neighbour
@@ -72,11 +72,11 @@ func TestIsPoison_NeedsThreeCrashesAloneAndAHealthyNeighbour(t *testing.T) {
 		"all three":             {3, 1, healthy, true},
 		"two crashes":           {2, 1, healthy, false},
 		"two suspects":          {3, 2, healthy, false},
-		"a young neighbour":     {3, 1, Neighbour{History: streakOf(), Served: MinProof - 1}, false},
+		"a young neighbour":     {3, 1, Neighbour{History: streakOf(), Served: MinHealthyRun - 1}, false},
 		"an unproved neighbour": {3, 1, Neighbour{History: streakOf(crashed("", 0)), Served: time.Hour}, false},
 	} {
 		h := streakOf([]BadRun{crashed("", 1), crashed("", 2), crashed("", 3)}[:c.crashes]...)
-		h.Accuse(c.crashes, c.suspects)
+		h.AssignBlame(c.crashes, c.suspects)
 		assert.Equal(t, c.want, h.IsPoison(slices.Values([]Neighbour{c.neighbour})), name)
 	}
 }
@@ -113,12 +113,12 @@ func TestJudge_CountsOnlyWhatTheOldVersionDoesBetter(t *testing.T) {
 			h.Add(run)
 			outage = h.Judge(Rollout{NewVersion: NewVersion{Version: "new"}, Number: 1, BeganAt: epoch}, c.evidence)
 		}
-		assert.Equal(t, c.want, severityOf(h.Marks), name)
+		assert.Equal(t, c.want, severityOf(h.VersionFailures), name)
 		assert.Equal(t, c.outage, outage, name)
 	}
 }
 
-func severityOf(m *Marks) Severity {
+func severityOf(m *VersionFailures) Severity {
 	switch {
 	case m == nil:
 		return ""
@@ -135,18 +135,18 @@ func TestHistory_NoEventChangesAnEarlierCopy(t *testing.T) {
 	rollout := Rollout{Number: 1}
 	build := func() History {
 		h := streakOf(crashed("", 1), crashed("", 2))
-		h.Accuse(2, 2)
+		h.AssignBlame(2, 2)
 		h.Judge(rollout, Evidence{})
 		return *h
 	}
 	for name, event := range map[string]func(*History){
 		"Add":       func(h *History) { h.Add(crashed("", 3)) },
-		"Accuse":    func(h *History) { h.Accuse(2, 1) },
-		"Acquit":    (*History).Acquit,
-		"Rest":      func(h *History) { h.Rest() },
-		"Pardon":    func(h *History) { h.Pardon(1) },
+		"Accuse":    func(h *History) { h.AssignBlame(2, 1) },
+		"Acquit":    (*History).ClearBlame,
+		"Rest":      func(h *History) { h.Quarantine() },
+		"Pardon":    func(h *History) { h.WithdrawCrash(1) },
 		"Judge":     func(h *History) { h.Judge(rollout, Evidence{}) },
-		"DropMarks": func(h *History) { h.DropMarks(Rollout{Number: 1, OutageAt: at(3)}) },
+		"DropMarks": func(h *History) { h.DropVersionFailures(Rollout{Number: 1, OutageAt: at(3)}) },
 		"Reset":     (*History).Reset,
 	} {
 		before := build()

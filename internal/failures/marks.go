@@ -20,7 +20,7 @@ func (v NewVersion) Includes(version string, startedAt time.Time) bool {
 }
 
 // Marks are a subscription's bad runs on the new version of a rollout.
-type Marks struct {
+type VersionFailures struct {
 	// Rollout is the Number of that rollout, and NewVersion a copy of its field.
 	Rollout uint64 `json:"rollout"`
 	NewVersion
@@ -57,19 +57,19 @@ const (
 )
 
 // Last returns the time of the newest mark.
-func (m *Marks) Last() time.Time { return m.At[len(m.At)-1] }
+func (m *VersionFailures) Last() time.Time { return m.At[len(m.At)-1] }
 
 // Pausing reports whether the marks pause the rollout.
-func (m *Marks) Pausing() bool { return len(m.At) >= pausingMarks }
+func (m *VersionFailures) Pausing() bool { return len(m.At) >= pausingMarks }
 
 // Failing reports whether the marks make the version failing.
-func (m *Marks) Failing() bool {
+func (m *VersionFailures) Failing() bool {
 	// Retries come quickly, so a brief outage could cause enough marks; they must span some time too.
 	return len(m.At) >= failingMarks && (m.Rested || m.Unconfirmed == 0 && m.Last().Sub(m.At[0]) >= failingSpan)
 }
 
 // PausedAt is the time of the mark that has made them Pausing.
-func (m *Marks) PausedAt() time.Time { return m.At[pausingMarks-1] }
+func (m *VersionFailures) PausedAt() time.Time { return m.At[pausingMarks-1] }
 
 // A subscription tries a failing version again after as long as it has had marks, from firstTry to longestTry.
 const (
@@ -79,18 +79,18 @@ const (
 
 // TryAt returns when a subscription that is BackOnOld tries the new version again. The wait for a failing version
 // counts from the start of that run, and anew from each step of an undo.
-func (s Standing) TryAt(versionFailing bool, undoneAt time.Time) time.Time {
+func (s Status) RetryNewVersionAt(versionFailing bool, undoneAt time.Time) time.Time {
 	if !versionFailing {
-		return s.Since.Add(MinProof)
+		return s.Since.Add(MinHealthyRun)
 	}
-	from := model.Later(s.Marks.Last(), model.Later(s.Since, undoneAt))
+	from := model.Later(s.VersionFailures.Last(), model.Later(s.Since, undoneAt))
 	// Wait longer the longer the version has been failing.
-	return from.Add(min(max(firstTry, from.Sub(s.Marks.At[0])), longestTry))
+	return from.Add(min(max(firstTry, from.Sub(s.VersionFailures.At[0])), longestTry))
 }
 
 // ProbeWait returns how long after TryAt a subscription waits for the result of another, the rollout's probe. When a
 // probe has lost its marks, as the last one did at probedAt, each subscription gets a try of its own.
-func (m *Marks) ProbeWait(probe *Marks, probedAt time.Time) time.Duration {
+func (m *VersionFailures) ProbeWait(probe *VersionFailures, probedAt time.Time) time.Duration {
 	switch {
 	// The probe has worked since this mark, so the version may be repaired.
 	case !m.Last().After(probedAt):
@@ -99,5 +99,5 @@ func (m *Marks) ProbeWait(probe *Marks, probedAt time.Time) time.Duration {
 	case probe.Pausing():
 		return longestTry
 	}
-	return m.Proof // the probe may have had a hiccup, and the rollout goes on meanwhile
+	return m.Proof // the probe's failure may have been transient, and the rollout goes on meanwhile
 }

@@ -25,11 +25,11 @@ func (h *History) Blame() int {
 // OnTrial reports whether the subscription is a suspect in its last crash, and can prove healthy within longestTrial.
 // The rules limit how many such subscriptions share a worker: see choice/trial.go.
 // A long proof would hold the other suspects back for too long.
-func (h *History) OnTrial() bool { return h.Blame() > 0 && h.Proof() <= longestTrial }
+func (h *History) OnTrial() bool { return h.Blame() > 0 && h.TimeToProveHealthy() <= longestTrial }
 
 // Accuse shares the blame for the streak's newest crash. Of the crashed process's subscriptions, so many suspects have
 // the most crashes in their streaks. A first crash makes no suspect.
-func (h *History) Accuse(limit, suspects int) {
+func (h *History) AssignBlame(limit, suspects int) {
 	switch {
 	case h.Crashes() == limit:
 		h.setSuspects(suspects)
@@ -41,7 +41,7 @@ func (h *History) Accuse(limit, suspects int) {
 }
 
 // Acquit takes the blame away. The streak stays, so the next crash continues the search.
-func (h *History) Acquit() { h.setSuspects(0) }
+func (h *History) ClearBlame() { h.setSuspects(0) }
 
 func (h *History) setSuspects(n int) {
 	h.BadRuns = slices.Clone(h.BadRuns)
@@ -72,7 +72,7 @@ func (h *History) IsPoison(neighbours iter.Seq[Neighbour]) bool {
 		return false
 	}
 	crashed := h.LastOfStreak().Process
-	proof := h.Proof()
+	proof := h.TimeToProveHealthy()
 	onset := h.StreakRuns()[0].At
 	lastedMeanwhile := func(run BadRun) bool {
 		began := run.At.Add(-run.Lasted)
@@ -80,7 +80,7 @@ func (h *History) IsPoison(neighbours iter.Seq[Neighbour]) bool {
 	}
 	// A neighbour that kept working shows that the workers are not all crashing for another reason.
 	for n := range neighbours {
-		known := n.Streak == 0 || n.Owner == crashed // the process of an unproved run elsewhere may be dead too
+		known := n.Streak == 0 || n.Owner == crashed
 		if known && n.Served >= proof || slices.ContainsFunc(n.StreakRuns(), lastedMeanwhile) {
 			return true
 		}
@@ -88,17 +88,19 @@ func (h *History) IsPoison(neighbours iter.Seq[Neighbour]) bool {
 	return false
 }
 
-// RestLength is that of the next rest.
-func (h *History) RestLength() time.Duration { return Doubled(firstRest, h.RestCount, longestRest) }
+// QuarantineLength returns the length of the next quarantine, which doubles each time.
+func (h *History) QuarantineLength() time.Duration {
+	return Backoff(firstRest, h.RestCount, longestRest)
+}
 
 // Rest begins a rest, and returns its end. It counts from the last crash.
-func (h *History) Rest() (until time.Time) {
-	until = h.LastOfStreak().At.Add(h.RestLength())
+func (h *History) Quarantine() (until time.Time) {
+	until = h.LastOfStreak().At.Add(h.QuarantineLength())
 	h.Resting = true
 	h.RestCount++
-	if h.Marks != nil { // the next mark would come only after the rest
-		h.Marks = new(*h.Marks)
-		h.Marks.Rested = true
+	if h.VersionFailures != nil { // no further failure can be recorded until the quarantine ends
+		h.VersionFailures = new(*h.VersionFailures)
+		h.VersionFailures.Rested = true
 	}
 	return until
 }

@@ -25,7 +25,7 @@ func TestRetryWait_SpreadsOverTheUpperHalfOfItsLimit(t *testing.T) {
 	} {
 		tenths := make([]int, 10)
 		for i := range 1000 {
-			wait := Standing{Subscription: fmt.Sprint("shard-", i)}.RetryWait(c.failures, c.failingFor)
+			wait := Status{Subscription: fmt.Sprint("shard-", i)}.RetryWait(c.failures, c.failingFor)
 			tenths[(wait-1)*10/c.limit]++
 		}
 		assert.Zero(t, slices.Max(tenths[:5]), "%+v", c)

@@ -56,34 +56,34 @@ func (h *History) Judge(r Rollout, e Evidence) (outage bool) {
 	case !r.Includes(bad.Version, bad.StartedAt) && !e.Reshaped:
 		return h.judgeOldVersion(r)
 	case h.Exempt:
-	case h.lacksContrast(e, bad):
-		h.Marks = nil
+	case h.lacksComparison(e, bad):
+		h.VersionFailures = nil
 	// A failure that began with an outage is no evidence against the version.
-	case onset.Sub(r.OutageAt) > SameCause:
-		h.addMark(r, e, bad)
+	case onset.Sub(r.OutageAt) > SameCauseWindow:
+		h.addVersionFailure(r, e, bad)
 	}
 	return false
 }
 
 // lacksContrast reports whether a long run has ended too late to be compared with an old version. A poller may fail
 // every few minutes on all versions.
-func (h *History) lacksContrast(e Evidence, bad *BadRun) bool {
+func (h *History) lacksComparison(e Evidence, bad *BadRun) bool {
 	// Without old workers there is nothing to compare with, and a run of that length did work.
-	hasVerdict := h.Marks != nil && h.Marks.Failing()
+	hasVerdict := h.VersionFailures != nil && h.VersionFailures.Failing()
 	return bad.Lasted >= workedAfter && !e.AnyOld && !hasVerdict
 }
 
-func (h *History) addMark(r Rollout, e Evidence, bad *BadRun) {
-	marks := Marks{Rollout: r.Number, NewVersion: r.NewVersion, Proof: h.Proof()}
+func (h *History) addVersionFailure(r Rollout, e Evidence, bad *BadRun) {
+	marks := VersionFailures{Rollout: r.Number, NewVersion: r.NewVersion, Proof: h.TimeToProveHealthy()}
 	marks.Unconfirmed = h.unconfirmedAfter(e, bad)
 	marks.Reshaped = !r.Includes(bad.Version, bad.StartedAt)
-	if h.Marks != nil {
-		marks.At = slices.Clone(h.Marks.At[:min(len(h.Marks.At), maxMarks-1)])
-		marks.Rested = h.Marks.Rested
-		marks.Reshaped = marks.Reshaped || h.Marks.Reshaped
+	if h.VersionFailures != nil {
+		marks.At = slices.Clone(h.VersionFailures.At[:min(len(h.VersionFailures.At), maxMarks-1)])
+		marks.Rested = h.VersionFailures.Rested
+		marks.Reshaped = marks.Reshaped || h.VersionFailures.Reshaped
 	}
 	marks.At = append(marks.At, bad.At)
-	h.Marks = &marks
+	h.VersionFailures = &marks
 }
 
 // judgeOldVersion looks at the streak's runs on old versions. A failed preparation there excuses nothing: the owner
@@ -108,7 +108,7 @@ func (h *History) judgeOldVersion(r Rollout) (outage bool) {
 		}
 	}
 	if h.Exempt {
-		h.Marks = nil
+		h.VersionFailures = nil
 	}
 	// One subscription that keeps failing is a broken tenant, and must not signal an outage each time.
 	return newestIsRetry && failedRetries == 1
@@ -120,32 +120,32 @@ func (h *History) unconfirmedAfter(e Evidence, bad *BadRun) int {
 	switch {
 	case !bad.Failed || !e.HasStepped:
 		return 0
-	case h.Marks == nil:
+	case h.VersionFailures == nil:
 		return confirmations
-	case e.LastSuccess.After(h.Marks.Last()):
-		return max(h.Marks.Unconfirmed-1, 0)
+	case e.LastSuccess.After(h.VersionFailures.Last()):
+		return max(h.VersionFailures.Unconfirmed-1, 0)
 	}
-	return h.Marks.Unconfirmed
+	return h.VersionFailures.Unconfirmed
 }
 
 // DropMarks removes the marks of an ended rollout, and those that an outage explains.
-func (h *History) DropMarks(current Rollout) {
-	if h.Marks != nil && h.Marks.Rollout != current.Number {
-		h.Marks = nil
+func (h *History) DropVersionFailures(current Rollout) {
+	if h.VersionFailures != nil && h.VersionFailures.Rollout != current.Number {
+		h.VersionFailures = nil
 	}
 	// Marks from around the start of an outage were probably caused by it.
-	h.keepMarks(func(at time.Time) bool { return current.OutageAt.Sub(at).Abs() > SameCause })
+	h.keepVersionFailures(func(at time.Time) bool { return current.OutageAt.Sub(at).Abs() > SameCauseWindow })
 }
 
-func (h *History) keepMarks(keep func(at time.Time) bool) {
-	if h.Marks == nil {
+func (h *History) keepVersionFailures(keep func(at time.Time) bool) {
+	if h.VersionFailures == nil {
 		return
 	}
-	marks := *h.Marks
+	marks := *h.VersionFailures
 	marks.At = slices.DeleteFunc(slices.Clone(marks.At), func(at time.Time) bool { return !keep(at) })
-	marks.Rested = marks.Rested && len(marks.At) == len(h.Marks.At)
-	h.Marks = &marks
+	marks.Rested = marks.Rested && len(marks.At) == len(h.VersionFailures.At)
+	h.VersionFailures = &marks
 	if len(marks.At) == 0 {
-		h.Marks = nil
+		h.VersionFailures = nil
 	}
 }

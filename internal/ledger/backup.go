@@ -127,4 +127,4 @@ func (b *Backup) Append(context.Context, string, Entry) error { return errors.Er
 func (b *Backup) Resumed() uint64 { return b.entry }
 
 // Respells reports whether the store from which the backup was taken escapes some keys.
-func (b *Backup) Respells() bool { return b.Respelled }
+func (b *Backup) EscapesKeys() bool { return b.Respelled }

@@ -15,7 +15,7 @@ import (
 )
 
 // copying is the key of a record that marks an unfinished copy.
-const copying = "copying"
+const copyInProgressKey = "copying"
 
 // Errors of Copy.
 var (
@@ -24,7 +24,7 @@ var (
 )
 
 // Term is a store, with the session that may write to it.
-type Term struct {
+type CopySide struct {
 	Store   Store
 	Session string
 	// Keys encrypt the secrets that Copy would otherwise write to this store in clear.
@@ -36,13 +36,13 @@ type Term struct {
 // Copy makes the target hold the source's records, and returns their number. The target's next entry is above all of
 // the source. No leader begins on a target that has only a part of the records. If the source is a backup, the target's
 // checkpoints become former values.
-func Copy(ctx context.Context, from, to Term, replace bool) (int, error) {
+func Copy(ctx context.Context, from, to CopySide, replace bool) (int, error) {
 	records, last, err := from.Store.Load(ctx, from.Session)
-	if err = cmp.Or(err, complete(records)); err != nil {
+	if err = cmp.Or(err, checkCopyComplete(records)); err != nil {
 		return 0, fmt.Errorf("read the source: %w", err)
 	}
 	old, number, err := to.Store.Load(ctx, to.Session)
-	_, interrupted := old[copying]
+	_, interrupted := old[copyInProgressKey]
 	switch {
 	case err != nil:
 		return 0, fmt.Errorf("read the target: %w", err)
@@ -50,13 +50,13 @@ func Copy(ctx context.Context, from, to Term, replace bool) (int, error) {
 		return 0, ErrEmpty
 	case len(old) > 0 && !interrupted && !replace:
 		return 0, ErrNotEmpty
-	case number+1 < last: // both follow this machine's clock, unless the source is ahead of it
+	case number+1 < last: // entry numbers normally follow this machine's clock, but the source is ahead of it
 		return 0, fmt.Errorf("this machine's clock is %v behind the source's last leader, so tokens would repeat",
 			time.Duration(last-number)*numberEvery)
 	}
 	if source, skips := from.Store.(Resumer); skips {
 		_, restored := source.(*Backup)
-		gap := state.Gap{LastStored: source.Resumed(), LastSkipped: number}
+		gap := state.SkippedRange{LastStored: source.Resumed(), LastSkipped: number}
 		if err := state.AddGap(records, gap, restored); err != nil {
 			return 0, fmt.Errorf("read the source: %w", err)
 		}
@@ -74,14 +74,19 @@ func Copy(ctx context.Context, from, to Term, replace bool) (int, error) {
 	for key := range old {
 		old[key] = nil
 	}
-	delete(old, copying)
+	delete(old, copyInProgressKey)
 	maps.Copy(old, records)
 	for key := range kept {
 		delete(old, key)
 	}
-	// The kept values go first, so that an interruption cannot lose them.
-	for _, writes := range slices.Concat([]map[string][]byte{{copying: {1}}}, split(kept, to.Store),
-		split(old, to.Store), []map[string][]byte{{copying: nil}}) {
+	// The former checkpoint values are written first, so that an interruption cannot lose them.
+	entries := slices.Concat(
+		[]map[string][]byte{{copyInProgressKey: {1}}},
+		splitIntoEntries(kept, to.Store),
+		splitIntoEntries(old, to.Store),
+		[]map[string][]byte{{copyInProgressKey: nil}},
+	)
+	for _, writes := range entries {
 		number++
 		if err := to.Store.Append(ctx, to.Session, Entry{Number: number, Writes: writes}); err != nil {
 			return 0, fmt.Errorf("write to the target: %w", err)
@@ -91,15 +96,15 @@ func Copy(ctx context.Context, from, to Term, replace bool) (int, error) {
 }
 
 // complete returns an error if the records are those of an interrupted copy.
-func complete(records map[string][]byte) error {
-	if _, interrupted := records[copying]; interrupted {
+func checkCopyComplete(records map[string][]byte) error {
+	if _, interrupted := records[copyInProgressKey]; interrupted {
 		return fmt.Errorf("%w: a copy into it was interrupted; run `coordsvc store copy` or `restore` again", ErrCorrupt)
 	}
 	return nil
 }
 
 // split cuts writes into entries that the store takes. Consul before 1.14 takes half of the usual size.
-func split(writes map[string][]byte, to Store) (entries []map[string][]byte) {
+func splitIntoEntries(writes map[string][]byte, to Store) (entries []map[string][]byte) {
 	records, bytes := MaxRecords/2-1, MaxBytes/2
 	if store, sized := to.(Sizer); sized && store.EntrySize() == LargeEntries {
 		records, bytes = 1000, 1<<20

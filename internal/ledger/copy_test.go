@@ -27,7 +27,7 @@ func TestCopyLeavesNoUsableTargetUntilItHasEnded(t *testing.T) {
 		}
 		return nil
 	}
-	from, to := Term{Store: source}, Term{Store: target}
+	from, to := CopySide{Store: source}, CopySide{Store: target}
 	_, err := Copy(t.Context(), from, to, false)
 	require.ErrorIs(t, err, ErrNotEmpty)
 	_, err = Copy(t.Context(), from, to, true)
@@ -46,7 +46,7 @@ func TestCopyLeavesNoUsableTargetUntilItHasEnded(t *testing.T) {
 func TestCopyRefusesATargetWhoseNumbersAreBehind(t *testing.T) {
 	t.Parallel()
 	source, target := &memory{records: map[string][]byte{"a": {1}}, newest: 600_100}, &memory{newest: 100}
-	_, err := Copy(t.Context(), Term{Store: source}, Term{Store: target}, false)
+	_, err := Copy(t.Context(), CopySide{Store: source}, CopySide{Store: target}, false)
 	require.ErrorContains(t, err, "clock is 1m0s behind")
 	assert.Zero(t, target.asked)
 }
@@ -63,7 +63,7 @@ func TestCopy_KeepsSkippedEntryNumbers(t *testing.T) {
 	t.Parallel()
 	source := &backup{memory{records: map[string][]byte{"secret/a": []byte("{}")}, newest: 900}, 100}
 	target := &memory{records: map[string][]byte{}, newest: 1000}
-	_, err := Copy(t.Context(), Term{Store: source}, Term{Store: target}, false)
+	_, err := Copy(t.Context(), CopySide{Store: source}, CopySide{Store: target}, false)
 	require.NoError(t, err)
 	l := New(Options{Store: target})
 	_, err = l.Begin(t.Context(), "")

@@ -70,7 +70,7 @@ func bubble(t *testing.T, test func(t *testing.T, b *bench)) {
 		b := &bench{t: t, store: &memory{records: map[string][]byte{}}, ended: make(chan error, 1)}
 		b.Ledger = New(Options{
 			Store: b.store, Reconcile: func(*state.Draft) {},
-			Leads: func() bool { return !b.replaced.Load() }, Waiting: 4,
+			IsLeader: func() bool { return !b.replaced.Load() }, MaxQueued: 4,
 			Logger: slog.New(slog.NewTextHandler(t.Output(), nil)),
 		})
 		epoch, err := b.Begin(t.Context(), "term")
@@ -124,7 +124,7 @@ func TestDo_WhatIsRefusedOrFailsLeavesNoTrace(t *testing.T) {
 		require.ErrorIs(t, b.Do(t.Context(), "", func(d *state.Draft) error { _ = emit("a")(d); return refused }),
 			refused)
 		require.ErrorIs(t, b.Do(t.Context(), "", func(d *state.Draft) error { _ = emit("b")(d); panic("a fault") }),
-			ErrBroken)
+			ErrPanicked)
 		require.NoError(t, b.Do(t.Context(), "", emit("c")))
 		assert.Equal(t, []string{"c"}, b.events())
 		assert.Equal(t, 1, b.store.asked, "what changes nothing is no entry")

@@ -10,7 +10,7 @@ import (
 type queue struct {
 	limit int
 	// filled has a value while a command may be waiting.
-	filled chan struct{}
+	notEmpty chan struct{}
 
 	mu sync.Mutex
 	// open is true during a term. After its end, no writer would handle a command.
@@ -41,7 +41,7 @@ func (q *queue) push(lane string, c command) error {
 	q.lanes[lane] = append(q.lanes[lane], c)
 	q.waiting++
 	select {
-	case q.filled <- struct{}{}:
+	case q.notEmpty <- struct{}{}:
 	default:
 	}
 	return nil
@@ -77,7 +77,7 @@ func (q *queue) pop() (command, bool) {
 }
 
 // noteAnswered ends the wait of the commands that were popped.
-func (q *queue) noteAnswered() {
+func (q *queue) markBatchDone() {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	q.oldestTaken = time.Time{}
@@ -113,7 +113,7 @@ func (q *queue) idle() bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	select {
-	case <-q.filled:
+	case <-q.notEmpty:
 	default:
 	}
 	return q.waiting == 0

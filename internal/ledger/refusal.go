@@ -11,7 +11,7 @@ import (
 
 // withSuspects adds some of an entry's keys to an error, if the store refuses what the entry contains. Stores do not
 // say which record they mean, so the likeliest come first.
-func withSuspects(err error, e Entry) error {
+func withSuspectKeys(err error, e Entry) error {
 	var likelier func(a, b string) int
 	switch {
 	case errors.Is(err, ErrTooLarge):

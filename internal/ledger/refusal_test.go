@@ -16,10 +16,10 @@ func TestWithSuspects_NamesTheLikeliestKeysFirst(t *testing.T) {
 	for i := range 5 {
 		e.Writes[fmt.Sprint("peer/", i)] = nil
 	}
-	assert.ErrorContains(t, withSuspects(ErrRefused, e), `keys are ["peer/a%20b" `)
-	assert.ErrorContains(t, withSuspects(ErrTooLarge, e), `keys are ["event/large" `)
-	assert.ErrorContains(t, withSuspects(ErrTooLarge, e), `] and 2 more`)
-	assert.Equal(t, ErrUnavailable, withSuspects(ErrUnavailable, e))
+	assert.ErrorContains(t, withSuspectKeys(ErrRefused, e), `keys are ["peer/a%20b" `)
+	assert.ErrorContains(t, withSuspectKeys(ErrTooLarge, e), `keys are ["event/large" `)
+	assert.ErrorContains(t, withSuspectKeys(ErrTooLarge, e), `] and 2 more`)
+	assert.Equal(t, ErrUnavailable, withSuspectKeys(ErrUnavailable, e))
 }
 
 func TestStoreOutage_NamesTheKeysOfARefusedEntryAlsoAfterATimeout(t *testing.T) {

@@ -6,7 +6,7 @@ import (
 )
 
 // Witness is a Store that notices when its engine has lost entries, as a standby does that is promoted too early.
-type Witness interface {
+type RollbackReporter interface {
 	// TakeRollback returns a loss that the term has not reported yet, or nil.
 	TakeRollback() *Rollback
 }
@@ -42,7 +42,7 @@ type RollbackDetector struct {
 }
 
 // Saw notes an entry that was read or written, and returns the newest one so far.
-func (d *RollbackDetector) Saw(entry uint64) (newest uint64) {
+func (d *RollbackDetector) Observe(entry uint64) (newest uint64) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.newest = max(d.newest, entry)

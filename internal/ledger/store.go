@@ -30,7 +30,7 @@ var (
 	// ErrCorrupt means that the stored data is damaged, or needs a newer version.
 	ErrCorrupt = errors.New("the store cannot be used")
 	// ErrBroken means that a rule panicked. The change is refused, and the leader goes on.
-	ErrBroken = errors.New("internal error")
+	ErrPanicked = errors.New("internal error")
 	// ErrBusy means that the queue of commands is full.
 	ErrBusy = errors.New("too many changes at once")
 )
@@ -64,7 +64,7 @@ type EntrySize = state.EntrySize
 const LargeEntries = state.LargeEntries
 
 // Budgeted is a Store that limits its writes.
-type Budgeted interface {
+type RateLimited interface {
 	// CostOf returns the time in which the budget earns one write of that size.
 	CostOf(bytes int) time.Duration
 }
@@ -76,7 +76,7 @@ type Verifier interface {
 }
 
 // Cautious is a Store that can warn about dangerous settings of its server.
-type Cautious interface {
+type Inspector interface {
 	// Caution names the danger and its remedy, or is "". Any goroutine may call it.
 	Caution() string
 	// Fill returns the newest measurement. Any goroutine may call it.
@@ -123,7 +123,7 @@ func (e Entry) Hash(session string) string {
 }
 
 // Respells reports whether a loaded store spells some keys in a way that released versions cannot read.
-func Respells(s Store) bool {
-	r, can := s.(interface{ Respells() bool })
-	return can && r.Respells()
+func EscapesKeys(s Store) bool {
+	r, can := s.(interface{ EscapesKeys() bool })
+	return can && r.EscapesKeys()
 }

@@ -51,7 +51,7 @@ type Receipt struct {
 }
 
 // CheckpointFault returns the validation error of a checkpoint's JSON, or returns "".
-func CheckpointFault(text string) string {
+func ValidateCheckpoint(text string) string {
 	switch {
 	case len(text) > MaxCheckpointBytes:
 		return fmt.Sprintf("has %d bytes of JSON; a checkpoint may have %d", len(text), MaxCheckpointBytes)

@@ -110,8 +110,10 @@ func (f *FieldErrors) Err() error {
 	return &InvalidError{Fields: *f}
 }
 
-// pointer escapes a key for a JSON pointer (RFC 6901).
-func pointer(key string) string { return "/" + strings.NewReplacer("~", "~0", "/", "~1").Replace(key) }
+// escapePointer escapes a key for a JSON pointer (RFC 6901).
+func escapePointer(key string) string {
+	return "/" + strings.NewReplacer("~", "~0", "/", "~1").Replace(key)
+}
 
 // Errors that every part knows.
 var (

@@ -213,7 +213,7 @@ type EventData struct {
 }
 
 // About returns the event's subscriptions as a new list, whichever key has them.
-func (d *EventData) About() []string {
+func (d *EventData) SubscriptionNames() []string {
 	about := slices.Clone(d.Subscriptions)
 	if d.Subscription != "" {
 		about = append(about, d.Subscription)
@@ -268,28 +268,38 @@ func (e Event) MarshalJSON() ([]byte, error) {
 	return json.Marshal(struct {
 		plain
 		Data orphanData `json:"data"`
-	}{plain(e), orphanData{
-		EventData: *d, InstanceID: given(d.InstanceID), Cause: given(d.Cause), Intent: given(d.Intent),
-		Subscriptions: listed(d.Subscriptions), Uncovered: listed(d.Uncovered), CoveredBy: mapped(d.CoveredBy),
-		Deadline: d.Deadline, LastSeen: d.LastSeen, OrphanIDs: listed(d.OrphanIDs),
-	}})
+	}{
+		plain(e),
+		orphanData{
+			EventData:     *d,
+			InstanceID:    nilIfZero(d.InstanceID),
+			Cause:         nilIfZero(d.Cause),
+			Intent:        nilIfZero(d.Intent),
+			Subscriptions: nonNilSlice(d.Subscriptions),
+			Uncovered:     nonNilSlice(d.Uncovered),
+			CoveredBy:     nonNilMap(d.CoveredBy),
+			Deadline:      d.Deadline,
+			LastSeen:      d.LastSeen,
+			OrphanIDs:     nonNilSlice(d.OrphanIDs),
+		},
+	})
 }
 
-func given[T ~string](v T) *T {
+func nilIfZero[T ~string](v T) *T {
 	if v == "" {
 		return nil
 	}
 	return &v
 }
 
-func listed(v []string) []string {
+func nonNilSlice(v []string) []string {
 	if v == nil {
 		return []string{}
 	}
 	return v
 }
 
-func mapped(v map[string][]string) map[string][]string {
+func nonNilMap(v map[string][]string) map[string][]string {
 	if v == nil {
 		return map[string][]string{}
 	}

@@ -44,7 +44,7 @@ const maxLogsURLBytes = 2048
 // placeholder matches no JSON and no label selector, which the addresses of log viewers often have.
 var placeholder = regexp.MustCompile(`\{\s*\w+\s*\}`)
 
-func logsURLFault(template string) string {
+func logsURLProblem(template string) string {
 	if template == "" {
 		return ""
 	}

@@ -14,7 +14,7 @@ func TestLogsOf_EscapesWhatItFillsIn(t *testing.T) {
 	run := LoggedRun{
 		Group: "a/b", InstanceID: "{version}", Subscription: "x y&z", From: time.Unix(0, 0), To: time.Unix(1, 0),
 	}
-	assert.Empty(t, logsURLFault(w.LogsURL))
+	assert.Empty(t, logsURLProblem(w.LogsURL))
 	assert.Equal(t, `https://logs.example/a%2Fb?q={pod="%7Bversion%7D"}&s=x%20y%26z&t=1970-01-01T00:00:00Z..1000`,
 		w.LogsOf(&run))
 }
@@ -29,6 +29,6 @@ func TestLogsURLFault(t *testing.T) {
 		"https://ann@logs.example/":                         "has a user",
 		"https://logs.example/" + strings.Repeat("x", 2048): "it may have 2048",
 	} {
-		assert.Contains(t, logsURLFault(template), want)
+		assert.Contains(t, logsURLProblem(template), want)
 	}
 }

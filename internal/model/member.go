@@ -34,14 +34,14 @@ const (
 // CheckMember validates a member that a request names in its path.
 func (l Limits) CheckMember(m Member) error {
 	var wrong FieldErrors
-	l.id(&wrong, "/name", m.Subscription)
-	checkPlain(&wrong, "/name", m)
+	l.checkID(&wrong, "/name", m.Subscription)
+	checkNotRange(&wrong, "/name", m)
 	checkConfig(&wrong, "/config", m)
 	return wrong.Err()
 }
 
 // checkPlain refuses a name that the commands and the remedies would read as a range.
-func checkPlain(wrong *FieldErrors, pointer string, m Member) {
+func checkNotRange(wrong *FieldErrors, pointer string, m Member) {
 	r, err := ranges.Parse(m.Subscription)
 	if name, _ := r.Member(0); err != nil || name != m.Subscription {
 		wrong.Add(pointer, fmt.Sprintf("is %.80q, which looks like a range; add each name by itself", m.Subscription))
@@ -61,10 +61,10 @@ func (l Limits) CheckMemberEdit(group string, e MemberEdit) error {
 		return Invalid("/put", fmt.Sprintf("and /remove have %d names; they may have %d", e.Len(), maxEditedMembers))
 	}
 	var wrong FieldErrors
-	l.id(&wrong, "/group", group)
+	l.checkID(&wrong, "/group", group)
 	seen := make(map[string]bool, e.Len())
 	checkName := func(pointer, name string) {
-		l.id(&wrong, pointer, name)
+		l.checkID(&wrong, pointer, name)
 		if seen[name] {
 			wrong.Add(pointer, fmt.Sprintf("repeats %.80q", name))
 		}
@@ -72,7 +72,7 @@ func (l Limits) CheckMemberEdit(group string, e MemberEdit) error {
 	}
 	for i, m := range e.Put {
 		checkName("/put/"+strconv.Itoa(i)+"/subscription", m.Subscription)
-		checkPlain(&wrong, "/put/"+strconv.Itoa(i)+"/subscription", m)
+		checkNotRange(&wrong, "/put/"+strconv.Itoa(i)+"/subscription", m)
 		checkConfig(&wrong, "/put/"+strconv.Itoa(i)+"/config", m)
 	}
 	for i, name := range e.Remove {
@@ -83,9 +83,9 @@ func (l Limits) CheckMemberEdit(group string, e MemberEdit) error {
 
 // CheckListed validates one subscription of a request's list.
 func (l Limits) CheckListed(wrong *FieldErrors, pointer string, m Member, isMember bool) {
-	l.id(wrong, pointer+"/subscription", m.Subscription)
+	l.checkID(wrong, pointer+"/subscription", m.Subscription)
 	if isMember {
-		checkPlain(wrong, pointer+"/subscription", m)
+		checkNotRange(wrong, pointer+"/subscription", m)
 		checkConfig(wrong, pointer+"/config", m)
 	}
 }

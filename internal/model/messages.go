@@ -162,12 +162,12 @@ type Assignment struct {
 }
 
 // Entrance is the transport on which a message arrived.
-type Entrance string
+type Transport string
 
 // The entrances.
 const (
-	EntranceHTTP Entrance = "http"
-	EntranceBus  Entrance = "bus"
+	TransportHTTP Transport = "http"
+	TransportBus  Transport = "bus"
 )
 
 // Status is one of eventsource-py's protocol's five.

@@ -30,7 +30,7 @@ const (
 )
 
 // Read is how many items the page of a list has, and the place after which it begins; "" for its begin.
-func (p Page) Read(list string) (limit int, after string, err error) {
+func (p Page) Parse(list string) (limit int, after string, err error) {
 	var wrong []FieldError
 	limit = p.Limit
 	if limit == 0 {
@@ -62,7 +62,7 @@ func (p Page) Read(list string) (limit int, after string, err error) {
 func Cursor(list, place string) string {
 	text, err := json.Marshal([2]string{list, place})
 	if err != nil {
-		panic(err) // texts always marshal
+		panic(err) // strings always marshal
 	}
 	return base64.RawURLEncoding.EncodeToString(text)
 }

@@ -106,18 +106,18 @@ func (d *distribution) choose(strategy Strategy, v Vacancy) (target, reason stri
 	}
 	switch strategy {
 	case StrategyRendezvous:
-		at, runnerUp := d.highest(v.Subscription)
+		at, runnerUp := d.highestWeight(v.Subscription)
 		target = d.loads[at].InstanceID
 		reason = "its hash with the subscription is the highest"
 		if runnerUp != "" {
 			reason += fmt.Sprintf("; %s would be next", runnerUp)
 		}
-		d.give(at)
+		d.addLoad(at)
 		return target, reason
 	case StrategySticky:
 		at := slices.IndexFunc(d.loads, func(c Candidate) bool { return c.InstanceID == v.LastHolder })
 		if v.LastHolder != "" && at >= 0 {
-			d.give(at)
+			d.addLoad(at)
 			return v.LastHolder, "it had the subscription last"
 		}
 	case StrategyLeastLoaded:
@@ -131,12 +131,12 @@ func (d *distribution) choose(strategy Strategy, v Vacancy) (target, reason stri
 			reason = strings.Replace(reason, "subscriptions", "subscription", 1)
 		}
 	}
-	d.give(0)
+	d.addLoad(0)
 	return least.InstanceID, reason
 }
 
 // give counts one more for a candidate, and keeps the order.
-func (d *distribution) give(at int) {
+func (d *distribution) addLoad(at int) {
 	c := d.loads[at]
 	c.Subscriptions++
 	d.loads = slices.Delete(d.loads, at, at+1)
@@ -148,7 +148,7 @@ func (d *distribution) insert(c Candidate) {
 	d.loads = slices.Insert(d.loads, i, c)
 }
 
-func (d *distribution) highest(subscription string) (at int, runnerUp string) {
+func (d *distribution) highestWeight(subscription string) (at int, runnerUp string) {
 	var first, second uint64
 	for i, c := range d.loads {
 		w := weight(c.InstanceID, subscription)
@@ -180,7 +180,7 @@ func weight(instance, subscription string) uint64 {
 }
 
 // Basis is a digest of what a strategy looks at in the candidates: while it is the same, so are the choices.
-func Basis(strategy Strategy, candidates []Candidate) string {
+func CandidateDigest(strategy Strategy, candidates []Candidate) string {
 	h := sha256.New()
 	for _, c := range slices.SortedFunc(slices.Values(candidates),
 		func(a, b Candidate) int { return cmp.Compare(a.InstanceID, b.InstanceID) }) {

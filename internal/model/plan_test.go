@@ -114,9 +114,9 @@ func TestDistribute_StickyGivesBackToWhoHadItLast(t *testing.T) {
 
 func TestBasis_TheBasisOfAPlanIsWhatItsStrategyLooksAt(t *testing.T) {
 	a, b := []Candidate{{"w0", 1}, {"w1", 2}}, []Candidate{{"w1", 2}, {"w0", 2}}
-	assert.NotEqual(t, Basis(StrategyLeastLoaded, a), Basis(StrategyLeastLoaded, b))
-	assert.Equal(t, Basis(StrategyRendezvous, a), Basis(StrategyRendezvous, b))
-	assert.NotEqual(t, Basis(StrategyRendezvous, a), Basis(StrategyRendezvous, a[:1]))
+	assert.NotEqual(t, CandidateDigest(StrategyLeastLoaded, a), CandidateDigest(StrategyLeastLoaded, b))
+	assert.Equal(t, CandidateDigest(StrategyRendezvous, a), CandidateDigest(StrategyRendezvous, b))
+	assert.NotEqual(t, CandidateDigest(StrategyRendezvous, a), CandidateDigest(StrategyRendezvous, a[:1]))
 }
 
 func TestDistributeCountsOneSubscriptionInTheSingular(t *testing.T) {

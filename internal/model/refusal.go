@@ -24,13 +24,13 @@ type MessageError struct {
 
 // RefusalOf returns false unless err says that the message itself is wrong. Other errors, such as an outage, are not
 // the worker's to mend.
-func RefusalOf(sender PeerKey, message MessageKind, err error) (_ MessageError, invalid bool) {
+func AsMessageError(sender PeerKey, message MessageKind, err error) (_ MessageError, invalid bool) {
 	wrong, is := errors.AsType[*InvalidError](err)
 	if !is || len(wrong.Fields) == 0 {
 		return MessageError{}, false
 	}
 	first := wrong.Fields[0]
-	reason := ClipDetail(strings.TrimSpace(first.Pointer + " " + first.Detail))
+	reason := TruncateDetail(strings.TrimSpace(first.Pointer + " " + first.Detail))
 	return MessageError{Group: sender.Group, InstanceID: sender.InstanceID, Message: message, Reason: reason}, true
 }
 

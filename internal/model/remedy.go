@@ -36,6 +36,6 @@ type Remedy struct {
 // CheckPatterns validates a list of names and ranges.
 func (l Limits) CheckPatterns(pointer string, patterns []string) error {
 	var wrong FieldErrors
-	l.patterns(&wrong, pointer, patterns)
+	l.checkPatterns(&wrong, pointer, patterns)
 	return wrong.Err()
 }

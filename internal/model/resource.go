@@ -36,7 +36,7 @@ const (
 )
 
 // Shown returns the resource's name in the log and the metrics, which know one kind of run.
-func (r Resource) Shown() Resource {
+func (r Resource) Label() Resource {
 	if r == ResourceWatchedRuns {
 		return ResourceRuns
 	}
@@ -99,4 +99,4 @@ type MemoryUse struct {
 }
 
 // Short reports whether the memory counts as full.
-func (m MemoryUse) Short() bool { return m.Fill > 1 }
+func (m MemoryUse) IsLow() bool { return m.Fill > 1 }

@@ -31,7 +31,7 @@ const (
 func (e RunEnd) Bad() bool { return e == RunFailed || e == RunCrashed }
 
 // ClipDetail shortens a worker's text to what a run or a step keeps of it.
-func ClipDetail(detail string) string {
+func TruncateDetail(detail string) string {
 	const maxBytes = 200
 	return strings.ToValidUTF8(detail[:min(len(detail), maxBytes)], "")
 }

@@ -20,12 +20,13 @@ const NoGroup = "\x01"
 func NoGroups() Team { return Team{Groups: []string{NoGroup}} }
 
 // Bound reports whether the team has only some groups.
-func (t Team) Bound() bool { return len(t.Groups)+len(t.Patterns) > 0 }
+func (t Team) Restricted() bool { return len(t.Groups)+len(t.Patterns) > 0 }
 
 // Has reports whether a group is the team's. No pattern matches "", which stands for the whole service.
 func (t Team) Has(group string) bool {
 	matches := func(pattern string) bool { return glob.Match(pattern, group) }
-	return !t.Bound() || group != "" && (slices.Contains(t.Groups, group) || slices.ContainsFunc(t.Patterns, matches))
+	return !t.Restricted() ||
+		group != "" && (slices.Contains(t.Groups, group) || slices.ContainsFunc(t.Patterns, matches))
 }
 
 // Names returns the groups, and then the patterns.

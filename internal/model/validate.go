@@ -60,21 +60,21 @@ const maxProgress = 1<<53 - 1
 // there are none.
 func (l Limits) CheckHeartbeat(h *Heartbeat) error {
 	var wrong FieldErrors
-	l.id(&wrong, "/instance_id", h.InstanceID)
-	l.id(&wrong, "/group", h.Group)
-	l.subscriptions(&wrong, h.Subscriptions)
-	l.pending(&wrong, h)
-	l.inFlight(&wrong, h.InFlightCount)
+	l.checkID(&wrong, "/instance_id", h.InstanceID)
+	l.checkID(&wrong, "/group", h.Group)
+	l.checkSubscriptions(&wrong, h.Subscriptions)
+	l.checkPending(&wrong, h)
+	l.checkInFlight(&wrong, h.InFlightCount)
 	if !(h.LoadFactor >= 0) || math.IsInf(h.LoadFactor, 1) {
 		wrong.Add("/load_factor", "must be a finite number of at least 0")
 	}
 	if h.Progress < 0 || h.Progress > maxProgress {
 		wrong.Add("/progress", fmt.Sprintf("is %d; it must be from 0 to %d", h.Progress, int64(maxProgress)))
 	}
-	l.incarnation(&wrong, h.Incarnation)
-	l.labels(&wrong, h.Labels)
+	l.checkIncarnation(&wrong, h.Incarnation)
+	l.checkLabels(&wrong, h.Labels)
 	if h.CanServe != nil {
-		l.offer(&wrong, h)
+		l.checkOffer(&wrong, h)
 	}
 	checkWork(&wrong, h.Work)
 	checkLoads(&wrong, h.Loads)
@@ -85,7 +85,7 @@ func (l Limits) CheckHeartbeat(h *Heartbeat) error {
 // and DrainTimeout must be given: the entrance puts the default in before.
 func (l Limits) CheckShutdown(n *Shutdown) error {
 	var wrong FieldErrors
-	l.shutdown(&wrong, n)
+	l.checkShutdownFields(&wrong, n)
 	if !n.HasDrainTimeout && windowEndsBeforeStart(n) {
 		wrong.Add("/expected_completion_at", "is before initiated_at; a drain ends at or after its start")
 	}
@@ -96,7 +96,7 @@ func (l Limits) CheckShutdown(n *Shutdown) error {
 // window that ends before it starts is a drain of no time.
 func (l Limits) CheckShutdownFromBus(n *Shutdown) error {
 	var wrong FieldErrors
-	l.shutdown(&wrong, n)
+	l.checkShutdownFields(&wrong, n)
 	return wrong.Err()
 }
 
@@ -104,17 +104,17 @@ func (l Limits) CheckShutdownFromBus(n *Shutdown) error {
 // peer has served.
 func (l Limits) CheckAssignment(a *Assignment) error {
 	var wrong FieldErrors
-	l.id(&wrong, "/target_instance_id", a.TargetInstanceID)
-	l.id(&wrong, "/group", a.Group)
-	l.subscriptions(&wrong, a.Subscriptions)
+	l.checkID(&wrong, "/target_instance_id", a.TargetInstanceID)
+	l.checkID(&wrong, "/group", a.Group)
+	l.checkSubscriptions(&wrong, a.Subscriptions)
 	if a.SourceInstanceID != "" {
-		l.id(&wrong, "/source_instance_id", a.SourceInstanceID)
+		l.checkID(&wrong, "/source_instance_id", a.SourceInstanceID)
 	}
 	if a.Priority < l.MinPriority || a.Priority > l.MaxPriority {
 		wrong.Add("/priority", fmt.Sprintf("is %d; it must be from %d to %d", a.Priority, l.MinPriority, l.MaxPriority))
 	}
 	if a.ID != "" {
-		l.id(&wrong, "/id", a.ID)
+		l.checkID(&wrong, "/id", a.ID)
 	}
 	return wrong.Err()
 }
@@ -122,26 +122,26 @@ func (l Limits) CheckAssignment(a *Assignment) error {
 // CheckID judges one id, group or subscription under the given JSON pointer.
 func (l Limits) CheckID(pointer, value string) error {
 	var wrong FieldErrors
-	l.id(&wrong, pointer, value)
+	l.checkID(&wrong, pointer, value)
 	return wrong.Err()
 }
 
-func (l Limits) shutdown(wrong *FieldErrors, n *Shutdown) {
-	l.id(wrong, "/instance_id", n.InstanceID)
-	l.id(wrong, "/group", n.Group)
+func (l Limits) checkShutdownFields(wrong *FieldErrors, n *Shutdown) {
+	l.checkID(wrong, "/instance_id", n.InstanceID)
+	l.checkID(wrong, "/group", n.Group)
 	if !n.Intent.Valid() {
 		wrong.Add("/intent", IntentDetail)
 	}
-	l.window(wrong, n)
-	l.subscriptions(wrong, n.Subscriptions)
-	l.inFlight(wrong, n.InFlightCount)
+	l.checkDrainWindow(wrong, n)
+	l.checkSubscriptions(wrong, n.Subscriptions)
+	l.checkInFlight(wrong, n.InFlightCount)
 	if len(n.Metadata) > l.MetadataBytes {
 		wrong.Add("/metadata", fmt.Sprintf("has %d bytes; at most %d are kept", len(n.Metadata), l.MetadataBytes))
 	}
-	l.incarnation(wrong, n.Incarnation)
+	l.checkIncarnation(wrong, n.Incarnation)
 }
 
-func (l Limits) window(wrong *FieldErrors, n *Shutdown) {
+func (l Limits) checkDrainWindow(wrong *FieldErrors, n *Shutdown) {
 	hasCompletion := !n.ExpectedCompletionAt.IsZero()
 	switch {
 	case n.HasDrainTimeout && hasCompletion:
@@ -170,32 +170,32 @@ func windowTooLong(n *Shutdown, longest time.Duration) bool {
 	return !n.InitiatedAt.IsZero() && n.ExpectedCompletionAt.Sub(n.InitiatedAt) > longest
 }
 
-func (l Limits) inFlight(wrong *FieldErrors, count int64) {
+func (l Limits) checkInFlight(wrong *FieldErrors, count int64) {
 	if count < 0 || count > l.MaxInFlight {
 		wrong.Add("/in_flight_count", fmt.Sprintf("is %d; it must be from 0 to %d", count, l.MaxInFlight))
 	}
 }
 
-func (l Limits) incarnation(wrong *FieldErrors, value string) {
+func (l Limits) checkIncarnation(wrong *FieldErrors, value string) {
 	if value != "" {
-		l.id(wrong, "/incarnation", value)
+		l.checkID(wrong, "/incarnation", value)
 	}
 }
 
-func (l Limits) id(wrong *FieldErrors, pointer, value string) {
-	if fault := idFault(value, l.IDBytes); fault != "" {
+func (l Limits) checkID(wrong *FieldErrors, pointer, value string) {
+	if fault := idProblem(value, l.IDBytes); fault != "" {
 		wrong.Add(pointer, fault)
 	}
 }
 
-func idFault(value string, limit int) string {
+func idProblem(value string, limit int) string {
 	if value == "" {
 		return fmt.Sprintf("is empty; it must have 1 to %d bytes", limit)
 	}
-	return textFault(value, limit)
+	return textProblem(value, limit)
 }
 
-func (l Limits) subscriptions(wrong *FieldErrors, subscriptions []string) {
+func (l Limits) checkSubscriptions(wrong *FieldErrors, subscriptions []string) {
 	if len(subscriptions) > l.Subscriptions {
 		wrong.Add("/subscriptions",
 			fmt.Sprintf("has %d entries; a peer may have %d", len(subscriptions), l.Subscriptions))
@@ -203,7 +203,7 @@ func (l Limits) subscriptions(wrong *FieldErrors, subscriptions []string) {
 	total := 0
 	for i, subscription := range subscriptions {
 		total += len(subscription)
-		if fault := idFault(subscription, l.IDBytes); fault != "" {
+		if fault := idProblem(subscription, l.IDBytes); fault != "" {
 			wrong.Add("/subscriptions/"+strconv.Itoa(i), fault)
 		}
 	}
@@ -214,14 +214,14 @@ func (l Limits) subscriptions(wrong *FieldErrors, subscriptions []string) {
 }
 
 // pending shares the limits of subscriptions, because one record stores both.
-func (l Limits) pending(wrong *FieldErrors, h *Heartbeat) {
+func (l Limits) checkPending(wrong *FieldErrors, h *Heartbeat) {
 	if len(h.Pending) == 0 {
 		return
 	}
 	for i, name := range h.Pending {
-		l.id(wrong, "/pending/"+strconv.Itoa(i), name)
+		l.checkID(wrong, "/pending/"+strconv.Itoa(i), name)
 	}
-	if !l.Holds(h) {
+	if !l.FitsRecord(h) {
 		names, bytes := reportSize(h)
 		wrong.Add("/pending", fmt.Sprintf("has %d names and %d bytes together with subscriptions; a peer may have %d and %d",
 			names, bytes, l.Subscriptions, l.SubscriptionsBytes))
@@ -229,7 +229,7 @@ func (l Limits) pending(wrong *FieldErrors, h *Heartbeat) {
 }
 
 // Holds reports whether a peer's record has room for a heartbeat's running and pending names.
-func (l Limits) Holds(h *Heartbeat) bool {
+func (l Limits) FitsRecord(h *Heartbeat) bool {
 	names, bytes := reportSize(h)
 	return names <= l.Subscriptions && bytes <= l.SubscriptionsBytes
 }
@@ -237,7 +237,7 @@ func (l Limits) Holds(h *Heartbeat) bool {
 func reportSize(h *Heartbeat) (names, bytes int) {
 	all := h.Subscriptions
 	if len(h.Pending) > 0 {
-		all = FoldDuplicates(slices.Concat(h.Subscriptions, h.Pending))
+		all = RemoveDuplicates(slices.Concat(h.Subscriptions, h.Pending))
 	}
 	for _, name := range all {
 		bytes += len(name)
@@ -245,35 +245,35 @@ func reportSize(h *Heartbeat) (names, bytes int) {
 	return len(all), bytes
 }
 
-func (l Limits) labels(wrong *FieldErrors, labels map[string]string) {
+func (l Limits) checkLabels(wrong *FieldErrors, labels map[string]string) {
 	if len(labels) > l.Labels {
 		wrong.Add("/labels", fmt.Sprintf("has %d labels; a peer may have %d", len(labels), l.Labels))
 	}
 	for key, value := range labels {
-		if fault := idFault(key, l.LabelKeyBytes); fault != "" {
-			wrong.Add("/labels"+pointer(key), "has a key that "+fault)
+		if fault := idProblem(key, l.LabelKeyBytes); fault != "" {
+			wrong.Add("/labels"+escapePointer(key), "has a key that "+fault)
 		}
-		if fault := textFault(value, l.LabelValueBytes); fault != "" {
-			wrong.Add("/labels"+pointer(key), fault)
+		if fault := textProblem(value, l.LabelValueBytes); fault != "" {
+			wrong.Add("/labels"+escapePointer(key), fault)
 		}
 	}
 }
 
 // textFault returns why a text is not 0 to limit bytes of UTF-8 without control characters; "" when it is.
-func textFault(text string, limit int) string {
+func textProblem(text string, limit int) string {
 	if len(text) > limit {
 		return fmt.Sprintf("has %d bytes; it may have %d", len(text), limit)
 	}
 	for i := range len(text) {
 		if c := text[i]; c < ' ' || c >= 0x7f {
-			return unusualFault(text[i:])
+			return nonASCIIProblem(text[i:])
 		}
 	}
 	return ""
 }
 
 // unusualFault is textFault's slow half, from the first byte that is not printable ASCII.
-func unusualFault(text string) string {
+func nonASCIIProblem(text string) string {
 	if !utf8.ValidString(text) {
 		return "is not UTF-8"
 	}

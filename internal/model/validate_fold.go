@@ -7,14 +7,14 @@ import (
 
 const (
 	// foldByScan is up to where comparing each with each is the fastest.
-	foldByScan = 16
+	maxScanLength = 16
 	// foldSlots is a table's size for longer lists; it lives on the stack. Lists of more than half of it use a map.
-	foldSlots = 2048
+	hashTableSlots = 2048
 )
 
 // FoldDuplicates drops repeated values and keeps the order of first appearance. Without duplicates it returns the
 // given slice and, up to 1,024 values, does not allocate; with them it returns a new one and leaves the old alone.
-func FoldDuplicates(values []string) []string {
+func RemoveDuplicates(values []string) []string {
 	at := firstDuplicate(values)
 	if at < 0 {
 		return values
@@ -37,16 +37,16 @@ func FoldDuplicates(values []string) []string {
 // firstDuplicate is the index of the first value that stands earlier too, -1 without one.
 func firstDuplicate(values []string) int {
 	switch {
-	case ascending(values): // as our packages send them
+	case ascending(values): // our client libraries send sorted lists
 		return -1
-	case len(values) <= foldByScan:
+	case len(values) <= maxScanLength:
 		for i, value := range values {
 			if slices.Contains(values[:i], value) {
 				return i
 			}
 		}
 		return -1
-	case len(values) <= foldSlots/2:
+	case len(values) <= hashTableSlots/2:
 		return firstDuplicateByTable(values)
 	}
 	seen := make(map[string]struct{}, len(values))
@@ -70,15 +70,15 @@ func ascending(values []string) bool {
 
 // firstDuplicateByTable hashes with a fresh seed, so that a caller cannot choose values that collide.
 func firstDuplicateByTable(values []string) int {
-	var table [foldSlots]uint16 // index + 1 of the value in the slot; 0 is free
+	var table [hashTableSlots]uint16 // index + 1 of the value in the slot; 0 is free
 	seed := maphash.MakeSeed()
 	for i, value := range values {
-		slot := maphash.String(seed, value) % foldSlots
+		slot := maphash.String(seed, value) % hashTableSlots
 		for table[slot] != 0 {
 			if values[table[slot]-1] == value {
 				return i
 			}
-			slot = (slot + 1) % foldSlots
+			slot = (slot + 1) % hashTableSlots
 		}
 		table[slot] = uint16(i + 1)
 	}

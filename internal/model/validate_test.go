@@ -334,7 +334,7 @@ func TestCheckingAValidMessageDoesNotAllocate(t *testing.T) {
 	n.Subscriptions = h.Subscriptions
 	if allocs := testing.AllocsPerRun(100, func() {
 		if limits.CheckHeartbeat(&h) != nil || limits.CheckShutdown(&n) != nil ||
-			len(FoldDuplicates(h.Subscriptions)) != 20 {
+			len(RemoveDuplicates(h.Subscriptions)) != 20 {
 			panic("refused")
 		}
 	}); allocs != 0 {

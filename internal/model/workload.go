@@ -139,8 +139,8 @@ const MaxStuckAfter = 7 * 24 * time.Hour
 // CheckWorkload reports all fields that are out of range in one *InvalidError.
 func (l Limits) CheckWorkload(w *Workload) error {
 	var wrong FieldErrors
-	l.id(&wrong, "/group", w.Group)
-	l.patterns(&wrong, "/subscriptions", w.Subscriptions)
+	l.checkID(&wrong, "/group", w.Group)
+	l.checkPatterns(&wrong, "/subscriptions", w.Subscriptions)
 	between := func(pointer string, d, least, limit time.Duration) {
 		if d < least || d > limit {
 			wrong.Add(pointer, fmt.Sprintf("must be from %.0f to %.0f seconds", least.Seconds(), limit.Seconds()))
@@ -162,14 +162,14 @@ func (l Limits) CheckWorkload(w *Workload) error {
 	if w.DismissAfter < 0 || w.DismissAfter > maxDismissAfter {
 		wrong.Add("/dismiss_after_seconds", "must be from 0 seconds to 30 days")
 	}
-	if fault := logsURLFault(w.LogsURL); fault != "" {
+	if fault := logsURLProblem(w.LogsURL); fault != "" {
 		wrong.Add("/logs_url", fault)
 	}
 	return wrong.Err()
 }
 
-func (l Limits) patterns(wrong *FieldErrors, pointer string, patterns []string) {
-	l.patternsOf(wrong, pointer, patterns, ranges.Parse)
+func (l Limits) checkPatterns(wrong *FieldErrors, pointer string, patterns []string) {
+	l.checkPatternsWith(wrong, pointer, patterns, ranges.Parse)
 }
 
 // parseOffered reads an open range as one name.
@@ -181,14 +181,14 @@ func parseOffered(pattern string) (ranges.Range, error) {
 }
 
 // patternsOf expands nothing, because every heartbeat repeats its list.
-func (l Limits) patternsOf(
+func (l Limits) checkPatternsWith(
 	wrong *FieldErrors, pointer string, patterns []string, parse func(string) (ranges.Range, error),
 ) {
 	names := 0
 	size := 0
 	for i, pattern := range patterns {
 		r, err := parse(pattern)
-		if fault := idFault(pattern, l.IDBytes); fault != "" {
+		if fault := idProblem(pattern, l.IDBytes); fault != "" {
 			wrong.Add(pointer+"/"+strconv.Itoa(i), fault)
 		} else if err != nil {
 			wrong.Add(pointer+"/"+strconv.Itoa(i), err.Error())
@@ -206,19 +206,19 @@ func (l Limits) patternsOf(
 	}
 }
 
-func (l Limits) fewNames(wrong *FieldErrors, pointer string, names []string) {
+func (l Limits) checkNameList(wrong *FieldErrors, pointer string, names []string) {
 	if len(names) > l.Subscriptions || len(strings.Join(names, "")) > l.SubscriptionsBytes {
 		wrong.Add(pointer, fmt.Sprintf("may have %d names and %d bytes", l.Subscriptions, l.SubscriptionsBytes))
 	}
 }
 
-func (l Limits) offer(wrong *FieldErrors, h *Heartbeat) {
-	l.patternsOf(wrong, "/can_serve", h.CanServe, parseOffered)
+func (l Limits) checkOffer(wrong *FieldErrors, h *Heartbeat) {
+	l.checkPatternsWith(wrong, "/can_serve", h.CanServe, parseOffered)
 	if h.Incarnation == "" {
 		wrong.Add("/incarnation", "is required with can_serve; send a value that is new for every start of the process")
 	}
-	l.fewNames(wrong, "/prepared", h.Prepared)
-	l.fewNames(wrong, "/unproved", h.Unproved)
+	l.checkNameList(wrong, "/prepared", h.Prepared)
+	l.checkNameList(wrong, "/unproved", h.Unproved)
 	if h.Capacity < 0 {
 		wrong.Add("/capacity", "is negative; 0 means no limit")
 	}
@@ -230,8 +230,8 @@ func (l Limits) offer(wrong *FieldErrors, h *Heartbeat) {
 	}
 	size := 0
 	for name, reason := range h.Cannot {
-		if fault := idFault(name, l.IDBytes); fault != "" {
-			wrong.Add("/cannot"+pointer(name), "has a key that "+fault)
+		if fault := idProblem(name, l.IDBytes); fault != "" {
+			wrong.Add("/cannot"+escapePointer(name), "has a key that "+fault)
 		}
 		size += len(name) + len(reason)
 	}
@@ -243,10 +243,10 @@ func (l Limits) offer(wrong *FieldErrors, h *Heartbeat) {
 func checkWork(wrong *FieldErrors, work map[string]Work) {
 	for name, w := range work {
 		if math.IsNaN(w.BehindSeconds) || math.Abs(w.BehindSeconds) > maxBehindSeconds {
-			wrong.Add("/work"+pointer(name)+"/behind_seconds", "must be at most 10,000,000,000")
+			wrong.Add("/work"+escapePointer(name)+"/behind_seconds", "must be at most 10,000,000,000")
 		}
 		if w.InFlight < 0 {
-			wrong.Add("/work"+pointer(name)+"/in_flight", "is negative")
+			wrong.Add("/work"+escapePointer(name)+"/in_flight", "is negative")
 		}
 	}
 }
@@ -257,7 +257,7 @@ const MaxLoad = 1e15
 func checkLoads(wrong *FieldErrors, loads map[string]float64) {
 	for name, load := range loads {
 		if math.IsNaN(load) || load < 0 || load > MaxLoad {
-			wrong.Add("/work"+pointer(name)+"/load", "must be from 0 to 1e15")
+			wrong.Add("/work"+escapePointer(name)+"/load", "must be from 0 to 1e15")
 		}
 	}
 }

@@ -9,16 +9,16 @@ type WorkloadSetting struct {
 	// Help is the comment in an example file.
 	Help string
 	// Of returns a time.Duration, a bool or a string, or a *time.Duration that is nil for the service's own setting.
-	Of func(*Workload) any
+	Value func(*Workload) any
 	// OnlyPlaced is true if the setting means nothing to workers that choose their own work.
 	OnlyPlaced bool
 	// Recent is true if some released commands reject the key. A file leaves it out while it has its default.
-	Recent bool
+	OmitDefault bool
 }
 
 // APIKey returns the setting's name in the API and in the audit.
 func (s *WorkloadSetting) APIKey() string {
-	switch s.Of(&Workload{}).(type) {
+	switch s.Value(&Workload{}).(type) {
 	case time.Duration, *time.Duration:
 		return s.Key + "_seconds"
 	}
@@ -30,51 +30,51 @@ func WorkloadSettings() []WorkloadSetting {
 	return []WorkloadSetting{
 		{
 			Key: "alert_after", Help: "how long a subscription may go without a worker before its alarm",
-			Of: func(w *Workload) any { return w.AlertAfter },
+			Value: func(w *Workload) any { return w.AlertAfter },
 		},
 		{
 			Key: "start_within", Help: "how long a start may take", OnlyPlaced: true,
-			Of: func(w *Workload) any { return w.StartWithin },
+			Value: func(w *Workload) any { return w.StartWithin },
 		},
 		{
 			Key: "return_within", Help: "how long work waits for a worker with the same id", OnlyPlaced: true,
-			Of: func(w *Workload) any { return w.ReturnWithin },
+			Value: func(w *Workload) any { return w.ReturnWithin },
 		},
 		{
 			Key: "report_within", Help: "how long a handler may go without a report; 0s: only steps have a limit",
-			OnlyPlaced: true, Of: func(w *Workload) any { return w.ReportWithin },
+			OnlyPlaced: true, Value: func(w *Workload) any { return w.ReportWithin },
 		},
 		{
 			Key: "keep_removed", Help: "how long a removed member's checkpoint is kept for its return",
-			OnlyPlaced: true, Recent: true, Of: func(w *Workload) any { return w.KeepRemoved },
+			OnlyPlaced: true, OmitDefault: true, Value: func(w *Workload) any { return w.KeepRemoved },
 		},
 		{
 			Key: "dismiss_after", Help: "how long an undeclared orphan stays open; 0s: until it is resolved",
-			Recent: true, Of: func(w *Workload) any { return w.DismissAfter },
+			OmitDefault: true, Value: func(w *Workload) any { return w.DismissAfter },
 		},
 		{
 			Key: "shared_subscriptions", Help: "true: several workers may report one subscription, as of one queue",
-			Recent: true, Of: func(w *Workload) any { return w.Shared },
+			OmitDefault: true, Value: func(w *Workload) any { return w.Shared },
 		},
 		{
 			Key: "heartbeat_timeout", Help: "how long until a silent worker is stale; null: the service's setting",
-			Recent: true, Of: func(w *Workload) any { return w.HeartbeatTimeout },
+			OmitDefault: true, Value: func(w *Workload) any { return w.HeartbeatTimeout },
 		},
 		{
 			Key: "stuck_after", Help: "how long work may make no progress, or off; null: the service's setting",
-			Recent: true, Of: func(w *Workload) any { return w.StuckAfter },
+			OmitDefault: true, Value: func(w *Workload) any { return w.StuckAfter },
 		},
 		{
 			Key: "place", Help: "false: only watch the workers", OnlyPlaced: true,
-			Of: func(w *Workload) any { return !w.WatchOnly },
+			Value: func(w *Workload) any { return !w.WatchOnly },
 		},
 		{
 			Key: "when_cut_off", Help: "or stop, if a worker cannot reach coordsvc", OnlyPlaced: true,
-			Of: func(w *Workload) any { return WhenCutOff(w.StopWhenCutOff) },
+			Value: func(w *Workload) any { return WhenCutOff(w.StopWhenCutOff) },
 		},
 		{
 			Key: "logs_url", Help: "links each run to its logs: https://logs.example/?pod={instance_id}&from={from_ms}",
-			Of: func(w *Workload) any { return w.LogsURL },
+			Value: func(w *Workload) any { return w.LogsURL },
 		},
 	}
 }

@@ -19,9 +19,9 @@ import (
 //     last heartbeat. In a queue, the heartbeats of such a witness would have been held up too.
 const (
 	// crowd is how many waiting heartbeats can occupy all connections of a proxy or a sidecar.
-	crowd = 16
+	congestionThreshold = 16
 	// witnesses is how many workers of a group are checked for their pace.
-	witnesses = 20
+	maxPunctualityChecks = 20
 )
 
 type backlog struct {
@@ -30,7 +30,7 @@ type backlog struct {
 	waiting map[string]int
 	total   int
 	// shares has the groups that were in a crowd within their last heartbeat timeout.
-	shares map[string]crowdShare
+	shares map[string]congestionShare
 	// unbroken is how long the present crowd has been waiting. Heartbeats in a proxy may have waited for all of that.
 	unbroken time.Duration
 	// sustained adds up the crowds that follow each other within calmAfter. The last of them was seen at seenAt.
@@ -39,13 +39,13 @@ type backlog struct {
 }
 
 // crowdShare is for how long a group has had a heartbeat in the crowd, and when last.
-type crowdShare struct {
+type congestionShare struct {
 	length time.Duration
 	seenAt time.Time
 }
 
 func newBacklog() backlog {
-	return backlog{waiting: map[string]int{}, shares: map[string]crowdShare{}}
+	return backlog{waiting: map[string]int{}, shares: map[string]congestionShare{}}
 }
 
 // MayQueueOthers reports whether a heartbeat that must wait for the writer counts towards a crowd. previous is when its
@@ -75,14 +75,14 @@ func (m *Monitor) CountWaiting(group string, change int) {
 }
 
 // noteBacklog accounts for the time since the last tick. It returns how long the present crowd has been waiting.
-func (m *Monitor) noteBacklog(now time.Time, elapsed time.Duration) time.Duration {
+func (m *Monitor) updateCongestion(now time.Time, elapsed time.Duration) time.Duration {
 	b := &m.backlog
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	maps.DeleteFunc(b.shares, func(group string, share crowdShare) bool {
+	maps.DeleteFunc(b.shares, func(group string, share congestionShare) bool {
 		return now.Sub(share.seenAt) > m.rules.Timeout(group)
 	})
-	if b.total < crowd {
+	if b.total < congestionThreshold {
 		b.unbroken = 0
 		return 0
 	}
@@ -93,24 +93,24 @@ func (m *Monitor) noteBacklog(now time.Time, elapsed time.Duration) time.Duratio
 	b.unbroken += elapsed
 	b.sustained += elapsed
 	for group := range b.waiting {
-		b.shares[group] = crowdShare{b.shares[group].length + elapsed, now}
+		b.shares[group] = congestionShare{b.shares[group].length + elapsed, now}
 	}
-	m.Presence.NoteBlocked(elapsed)
-	if b.sustained > presence.LongestExcuse { // no mass join takes that long
-		m.interrupt(endlessCrowd, now)
+	m.Presence.AddBlockedTime(elapsed)
+	if b.sustained > presence.MaxExtension { // this is too long for a mass join, so report that detection is suspended
+		m.interrupt(endlessCongestion, now)
 	}
 	return b.unbroken
 }
 
 // isInCrowd is false for a group of which only a few workers happen to join during another group's mass join.
-func (m *Monitor) isInCrowd(group string) bool {
+func (m *Monitor) isCongested(group string) bool {
 	m.backlog.mu.Lock()
 	defer m.backlog.mu.Unlock()
 	return m.backlog.shares[group].length >= m.rules.Timeout(group)/3
 }
 
 // excuses extends the timeouts that expire in one ledger entry.
-type excuses struct {
+type timeoutExtender struct {
 	*Monitor
 
 	d *state.Draft
@@ -120,25 +120,25 @@ type excuses struct {
 
 // extend gives an expired timeout the time for which its heartbeats may have queued up. It returns false if the timeout
 // stands.
-func (e *excuses) extend(name string) bool {
+func (e *timeoutExtender) extend(name string) bool {
 	if e.d.Peers.Get(name).Placed() || !e.Presence.MayBeBlocked(name) {
 		return false
 	}
 	group := state.GroupOf(name)
-	if !e.isInCrowd(group) && e.witnessOf(group).After(e.Presence.LastSeen(name)) {
+	if !e.isCongested(group) && e.lastOnTimeSince(group).After(e.Presence.LastSeen(name)) {
 		return false
 	}
-	return e.Presence.Excuse(name)
+	return e.Presence.ExtendIfBlocked(name)
 }
 
 // witnessOf returns the latest time since which a worker of a group has been heard twice, and on time.
-func (e *excuses) witnessOf(group string) time.Time {
+func (e *timeoutExtender) lastOnTimeSince(group string) time.Time {
 	since, checked := e.onPaceSince[group]
 	if checked {
 		return since
 	}
 	healthy := func(p *state.Peer) bool { return p.Status == model.StatusHealthy }
-	for _, p := range e.d.Peers.Select(group, "", "", healthy).First(witnesses) {
+	for _, p := range e.d.Peers.Select(group, "", "", healthy).First(maxPunctualityChecks) {
 		if previous, last := e.Presence.LastTwo(p.Name()); !p.Placed() && last.Sub(previous) <= e.lateAfter(group) {
 			since = model.Later(since, previous)
 		}

@@ -25,7 +25,7 @@ func TestTick_AConnectionThatClosedDuringAPauseShowsNoCrash(t *testing.T) {
 			t.Parallel()
 			synctest.Test(t, func(t *testing.T) {
 				m, d := leading("a")
-				m.NoteBreak(Link{Name: state.Name("g", "a"), Received: time.Now()})
+				m.ConnectionBroke(Link{Name: state.Name("g", "a"), Received: time.Now()})
 				time.Sleep(c.pause)
 
 				assert.InDelta(t, c.silentAfter, untilStale(m, d), float64(2*TickEvery))
@@ -48,13 +48,13 @@ func untilStale(m *Monitor, d *state.Draft) time.Duration {
 
 func TestJudge_TakesNoneOfSeveralBreaksForACrashWhileAllAreAway(t *testing.T) {
 	t.Parallel()
-	for held, want := range map[int]verdict{10: undecided, 9: usualTimeout} {
+	for held, want := range map[int]breakVerdict{10: undecided, 9: usualTimeout} {
 		var all breaks
 		at := time.Now()
 		for _, l := range []Link{{Name: "a"}, {Name: "b"}} {
 			all.add(&linkBreak{Link: l, at: at, until: at.Add(time.Minute), held: held})
 		}
-		got, _ := all.judge("a", at.Add(6*time.Second))
+		got, _ := all.classify("a", at.Add(6*time.Second))
 		assert.Equal(t, want, got, "of %d", held)
 	}
 }
@@ -91,9 +91,9 @@ func TestNoteRemoval_ShortensTheTimeoutOnlyIfTheBreakShowsACrash(t *testing.T) {
 				m, d := leading("a", "b", "c")
 				m.Presence.Record(time.Now(), state.Name("g", "a"), &model.Heartbeat{}, 15*time.Second, false)
 				for _, id := range c.broken {
-					m.NoteBreak(Link{Name: state.Name("g", id), Received: time.Now()})
+					m.ConnectionBroke(Link{Name: state.Name("g", id), Received: time.Now()})
 				}
-				m.NoteRemoval(d, state.Name("g", "a"))
+				m.RecordTimeoutOfRemoved(d, state.Name("g", "a"))
 				assert.Equal(t, c.want, time.Until(d.TimeoutsOfRemoved[state.Name("g", "a")]))
 			})
 		})

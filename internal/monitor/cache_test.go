@@ -24,22 +24,22 @@ func TestPeerCache_KeepsAListUntilItMayHaveChanged(t *testing.T) {
 		revision uint64
 	}{
 		"nothing changes":       {func(*peerCache) {}, 1},
-		"others change":         {func(c *peerCache) { c.advance(&d.State, []string{"g\x00b"}, []string{"h"}) }, 2},
-		"its reply changes":     {func(c *peerCache) { c.advance(&d.State, []string{p.Name()}, nil) }, 0},
-		"its group changes":     {func(c *peerCache) { c.advance(&d.State, nil, []string{"g"}) }, 0},
+		"others change":         {func(c *peerCache) { c.invalidate(&d.State, []string{"g\x00b"}, []string{"h"}) }, 2},
+		"its reply changes":     {func(c *peerCache) { c.invalidate(&d.State, []string{p.Name()}, nil) }, 0},
+		"its group changes":     {func(c *peerCache) { c.invalidate(&d.State, nil, []string{"g"}) }, 0},
 		"its record is written": {func(c *peerCache) { c.put(p.Name(), p) }, 0},
 		"a slow reader is too late": {func(c *peerCache) {
-			c.advance(&d.State, []string{p.Name()}, nil)
-			c.keep(first, p.Name(), "one", list)
+			c.invalidate(&d.State, []string{p.Name()}, nil)
+			c.storeList(first, p.Name(), "one", list)
 		}, 0},
 		"a replaced process asks": {func(c *peerCache) {
-			c.keep(first, p.Name(), "old", &model.ServeList{Revision: 9})
+			c.storeList(first, p.Name(), "old", &model.ServeList{Revision: 9})
 		}, 1},
 	} {
 		cache := &peerCache{byName: map[string]cachedPeer{}}
-		cache.advance(first, nil, nil)
+		cache.invalidate(first, nil, nil)
 		cache.put(p.Name(), p)
-		cache.keep(first, p.Name(), "one", list)
+		cache.storeList(first, p.Name(), "one", list)
 		c.then(cache)
 		assert.Nil(t, cache.listOf(p.Name(), "old"), name)
 		if got := cache.listOf(p.Name(), "one"); c.revision == 0 {

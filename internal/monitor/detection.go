@@ -21,9 +21,9 @@ func (m *Monitor) DetectionOf(s *state.State, p *state.Peer, connected bool) Det
 	switch {
 	case p.Gone() && !p.Placed():
 		return Detection{}
-	case !trustsBreaks(s, p.Group):
+	case !disconnectCanMeanCrash(s, p.Group):
 		return byTimeout("Its workload has when_cut_off: stop, so a successor waits for the heartbeat timeout.")
-	case p.IsDirect() && m.TrustsLifelines(s, p.Group):
+	case p.HasDirectLifeline() && m.TrustsLifelines(s, p.Group):
 		return Detection{
 			min(m.rules.LifelineTimeout(p.Group), timeout), "lifeline", "It has a direct connection to a replica.",
 		}

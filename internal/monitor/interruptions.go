@@ -25,7 +25,7 @@ const (
 	RefusedCallers
 	pausedProcess
 	unavailableBus
-	endlessCrowd
+	endlessCongestion
 	stalledWriter
 )
 
@@ -51,17 +51,19 @@ type interruptions struct {
 	expiredAt time.Time
 }
 
-// NoteWrite records how long the store has taken for a write.
-func (m *Monitor) NoteWrite(took time.Duration) { m.interruptions.writeTook.Store(int64(took)) }
+// RecordWriteDuration records how long the store has taken for a write.
+func (m *Monitor) RecordWriteDuration(took time.Duration) {
+	m.interruptions.writeTook.Store(int64(took))
+}
 
 // NoteLeaderless records that this replica has known no leader from a time until now.
-func (m *Monitor) NoteLeaderless(since time.Time) { m.interrupt(NoLeader, since) }
+func (m *Monitor) RecordLeaderless(since time.Time) { m.interrupt(NoLeader, since) }
 
 // interrupt records that crash detection has not worked from a time until now.
 func (m *Monitor) interrupt(cause Cause, since time.Time) {
 	now := m.opts.Now()
 	steady := steadyAfter
-	if cause <= pausedProcess { // detection has worked only once a whole timeout could expire
+	if cause <= pausedProcess {
 		steady = min(m.rules.LongestTimeout(), maxSteadyAfter) + storeTime
 	}
 	i := &m.interruptions
@@ -74,7 +76,7 @@ func (m *Monitor) interrupt(cause Cause, since time.Time) {
 	i.cause = cause
 }
 
-func (i *interruptions) noteExpiry(now time.Time) {
+func (i *interruptions) recordExpiry(now time.Time) {
 	i.mu.Lock()
 	defer i.mu.Unlock()
 	i.expiredAt = now
@@ -90,7 +92,7 @@ func (i *interruptions) isWriterStalled(now time.Time) bool {
 func (m *Monitor) reportInterruption(d *state.Draft) {
 	i := &m.interruptions
 	i.mu.Lock()
-	if notify.IsBusAlarmOpen(&d.State) && d.Suspensions.Current() == nil { // people have been told of this time
+	if notify.IsBusAlarmOpen(&d.State) && d.Suspensions.Current() == nil { // the bus alarm already covers this period
 		i.newest.From = i.newest.To
 	}
 	newest := i.newest
@@ -99,7 +101,7 @@ func (m *Monitor) reportInterruption(d *state.Draft) {
 	if d.Now.Before(newest.WorksAt) {
 		newest.Reason = m.explain(cause)
 	}
-	notify.NoteSuspension(d, newest)
+	notify.UpdateSuspensionAlarm(d, newest)
 }
 
 // explain names a cause, and what an operator can do about it.
@@ -122,7 +124,7 @@ func (m *Monitor) explain(cause Cause) string {
 		return "The leader's process keeps being paused. Raise its CPU limit, and check that its machine does not swap."
 	case unavailableBus:
 		return "The message bus keeps becoming unavailable. Check the broker, and the network to it."
-	case endlessCrowd:
+	case endlessCongestion:
 		return "Workers keep joining faster than coordsvc can store them." + delay +
 			" Stop the group that keeps starting workers, or give the leader a faster store."
 	case stalledWriter:

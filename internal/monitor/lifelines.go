@@ -7,15 +7,15 @@ import (
 )
 
 // overtaken is how long after the close of a lifeline the dead process's last heartbeat may still arrive.
-const overtaken = 500 * time.Millisecond
+const lastHeartbeatGrace = 500 * time.Millisecond
 
 // TrustsLifelines reports whether the close of a lifeline moves work in a group.
 func (m *Monitor) TrustsLifelines(s *state.State, group string) bool {
-	return m.rules.LifelineTimeout(group) > 0 && trustsBreaks(s, group)
+	return m.rules.LifelineTimeout(group) > 0 && disconnectCanMeanCrash(s, group)
 }
 
 // NoteClosedLifeline starts a peer's lifeline timeout, unless the lifeline was that of an earlier process.
-func (m *Monitor) NoteClosedLifeline(name, incarnation string) {
+func (m *Monitor) LifelineClosed(name, incarnation string) {
 	p := m.Peer(name)
 	if p == nil || p.Incarnation != incarnation {
 		return
@@ -35,7 +35,7 @@ func (m *Monitor) expireClosedLifelines(d *state.Draft) {
 		sameProcess := p != nil && !p.StartedAt.After(closedAt)
 		// An open held heartbeat shows that the process lives.
 		if sameProcess && m.TrustsLifelines(&d.State, p.Group) && !m.Held.has(name) {
-			m.Presence.Expire(name, closedAt.Add(overtaken))
+			m.Presence.Expire(name, closedAt.Add(lastHeartbeatGrace))
 		}
 		m.lifelines.Remove(name)
 	}

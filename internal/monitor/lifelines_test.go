@@ -28,8 +28,8 @@ func TestNoteClosedLifeline_CountsAloneUnlessTheWorkerShowsLife(t *testing.T) {
 		"an earlier process":          {timeout: second, incarnation: "0", want: usual},
 		"a held heartbeat stays open": {timeout: second, holds: true, want: usual},
 		"a restart at once":           {timeout: second, restarts: true, want: usual},
-		"an overtaken heartbeat":      {timeout: second, heartbeatAfter: overtaken, want: second},
-		"a later heartbeat":           {timeout: second, heartbeatAfter: overtaken + 1, want: usual},
+		"an overtaken heartbeat":      {timeout: second, heartbeatAfter: lastHeartbeatGrace, want: second},
+		"a later heartbeat":           {timeout: second, heartbeatAfter: lastHeartbeatGrace + 1, want: usual},
 		"when_cut_off: stop":          {timeout: second, stopsWhenCutOff: true, want: usual},
 	} {
 		synctest.Test(t, func(t *testing.T) {
@@ -37,12 +37,12 @@ func TestNoteClosedLifeline_CountsAloneUnlessTheWorkerShowsLife(t *testing.T) {
 			m.rules.Default.LifelineTimeout = c.timeout
 			d.PutWorkload("g", &state.Workload{Workload: model.Workload{Group: "g", StopWhenCutOff: c.stopsWhenCutOff}})
 			for peer := range d.Peers.All() {
-				m.NoteBreak(Link{Name: peer, Received: time.Now()})
+				m.ConnectionBroke(Link{Name: peer, Received: time.Now()})
 			}
 			if c.holds {
 				m.Held.Add(a, "1")
 			}
-			m.NoteClosedLifeline(a, cmp.Or(c.incarnation, "1"))
+			m.LifelineClosed(a, cmp.Or(c.incarnation, "1"))
 			if c.restarts {
 				d.PutPeer(&state.Peer{Group: "g", ID: "a", Incarnation: "2", StartedAt: time.Now().Add(1)})
 			}

@@ -59,7 +59,7 @@ func (c *limitCounts) add(now time.Time, l Limited, logEvery time.Duration) (due
 }
 
 // NoteLimit counts and logs a *model.QuotaError. It ignores any other error.
-func (m *Monitor) NoteLimit(err error) {
+func (m *Monitor) RecordQuotaError(err error) {
 	refusal, is := errors.AsType[*model.QuotaError](err)
 	if is && m.limits.add(m.opts.Now(), Limited{UsageKey: refusal.UsageKey, Refused: true}, logRefusalEvery) {
 		m.opts.Logger.Warn("group refused at a limit", "group", refusal.Group, "resource", refusal.Resource,
@@ -68,7 +68,7 @@ func (m *Monitor) NoteLimit(err error) {
 }
 
 // NoteTrim counts and logs that a group has lost something to make room.
-func (m *Monitor) NoteTrim(a model.UsageKey) {
+func (m *Monitor) RecordTrim(a model.UsageKey) {
 	if m.limits.add(m.opts.Now(), Limited{UsageKey: a}, logTrimEvery) {
 		m.opts.Logger.Info("group trimmed at a limit", "group", a.Group, "resource", a.Resource)
 	}

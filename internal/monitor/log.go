@@ -76,7 +76,7 @@ func (m *Monitor) logEntry(d *state.Draft) {
 	for _, r := range d.Audited {
 		m.logAudit(r)
 	}
-	for _, e := range d.Decoded() {
+	for _, e := range d.DecodedEvents() {
 		m.logEvent(e)
 	}
 	for _, group := range d.Restored {
@@ -93,7 +93,7 @@ func (m *Monitor) logEntry(d *state.Draft) {
 		m.opts.Logger.Info("silence ended", "silence_id", s.ID, "silenced_deliveries", s.Silenced)
 	}
 	for _, key := range d.Trimmed {
-		m.NoteTrim(key)
+		m.RecordTrim(key)
 	}
 	m.opts.Metrics.Silenced(d.Silenced)
 	m.opts.Metrics.Dropped("webhook_"+notify.DeadQueueFull, d.Refused)

@@ -29,14 +29,14 @@ type overload struct {
 }
 
 // NoteDelay takes the writer's present delay. Call it with each Tick.
-func (m *Monitor) NoteDelay(delay time.Duration) {
+func (m *Monitor) RecordWriterDelay(delay time.Duration) {
 	o := &m.overload
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	now := m.opts.Now()
 	elapsed := min(now.Sub(o.notedAt), timers.MaxTickGap)
 	o.notedAt = now
-	delay = max(delay, m.noteBacklog(now, elapsed))
+	delay = max(delay, m.updateCongestion(now, elapsed))
 	reported := o.behindFor >= reportedFrom
 	switch {
 	case delay > LongDelay:
@@ -68,7 +68,7 @@ func (o *overload) reset() {
 }
 
 // WasBehind reports whether the writer has recently been so slow that workers may have timed out.
-func (m *Monitor) WasBehind() bool {
+func (m *Monitor) WasOverloaded() bool {
 	m.overload.mu.Lock()
 	defer m.overload.mu.Unlock()
 	return !m.overload.behindAt.IsZero()

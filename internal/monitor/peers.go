@@ -22,9 +22,9 @@ func (m *Monitor) track(name string, p *state.Peer) {
 // Record notes a heartbeat in memory, and restarts the timeouts that it affects. v is the newest stored state.
 func (m *Monitor) Record(v *state.State, now time.Time, name string, hb *model.Heartbeat) presence.Arrival {
 	a := m.Presence.Record(now, name, hb, m.rules.Timeout(hb.Group), hb.OverBus)
-	m.NoteTypos(hb.Key(), hb.Typos)
+	m.RecordTypos(hb.Key(), hb.Typos)
 	if a.Newest {
-		m.timeProgress(name, hb, a.Progressed)
+		m.updateProgressTimer(name, hb, a.Progressed)
 		m.recordWork(v, now, hb)
 		m.scales.record(v, now, hb)
 	}
@@ -33,7 +33,7 @@ func (m *Monitor) Record(v *state.State, now time.Time, name string, hb *model.H
 
 // timeProgress restarts a peer's progress timeout when its count changes or its work begins. A peer without work in
 // flight, or without a count, has no such timeout.
-func (m *Monitor) timeProgress(name string, hb *model.Heartbeat, progressed bool) {
+func (m *Monitor) updateProgressTimer(name string, hb *model.Heartbeat, progressed bool) {
 	after := m.rules.StuckAfter(hb.Group)
 	switch {
 	case after <= 0:

@@ -35,13 +35,13 @@ func (m *Monitor) UntilDue(v *state.State) time.Duration {
 func (m *Monitor) Reconcile(d *state.Draft) {
 	m.announceTerm(d)
 	m.reportRollback(d)
-	notify.NoteFill(d, m.storeFill())
-	peers.NoteBus(d, m.IsBusDown())
-	notify.NoteBusTrouble(d, m.busFault())
+	notify.UpdateStoreAlarm(d, m.storeFill())
+	peers.RecordBusOutage(d, m.IsBusDown())
+	notify.UpdateBusAlarm(d, m.busFault())
 	m.reportInterruption(d)
 	d.QuietUntil = m.GraceUntil(d.Now)
 	d.Heard = m.Presence.LastSeen
-	m.scales.weigh(d)
+	m.scales.updateWeights(d)
 	unrecorded := takeover.MarkDelivered(d, m.delivered.take())
 	m.delivered.add(unrecorded...)
 	if d.PlacementsPending() { // placements can fill many entries, and crash detection must not wait for them
@@ -100,7 +100,7 @@ func lastLeader(v *state.State) string {
 
 // reportRollback emits store.rolled_back if the store has noticed that it lost acknowledged ledger entries.
 func (m *Monitor) reportRollback(d *state.Draft) {
-	witness, can := m.opts.Store.(ledger.Witness)
+	witness, can := m.opts.Store.(ledger.RollbackReporter)
 	if !can {
 		return
 	}
@@ -112,7 +112,7 @@ func (m *Monitor) reportRollback(d *state.Draft) {
 }
 
 func (m *Monitor) storeFill() model.Fill {
-	if engine, can := m.opts.Store.(ledger.Cautious); can {
+	if engine, can := m.opts.Store.(ledger.Inspector); can {
 		return engine.Fill()
 	}
 	return model.Fill{}
@@ -128,9 +128,9 @@ type timeoutBatch struct {
 
 // expirePeers applies the expired heartbeat timeouts, group by group, until the ledger entry is full.
 func (m *Monitor) expirePeers(d *state.Draft) {
-	m.interruptions.noteExpiry(d.Now)
+	m.interruptions.recordExpiry(d.Now)
 	byGroup := map[string][]string{}
-	excuses := excuses{Monitor: m, d: d}
+	excuses := timeoutExtender{Monitor: m, d: d}
 	for name := range m.Presence.PopExpired() {
 		if excuses.extend(name) {
 			continue
@@ -175,14 +175,14 @@ func sortByBacklog(batches []timeoutBatch) {
 // expirePeer applies one peer's timeout, unless a heartbeat has arrived since it expired.
 func (m *Monitor) expirePeer(d *state.Draft, name string) {
 	p := d.Peers.Get(name)
-	if p == nil || p.LastSeen.Equal(d.Now.UTC()) { // this entry has removed the peer, or has a heartbeat of it
+	if p == nil || p.LastSeen.Equal(d.Now.UTC()) {
 		return
 	}
 	if resumed := m.Presence.Resume(name); resumed {
 		return
 	}
-	if at, broken := m.breaks.open(name); broken && p.Placement != nil && !p.Gone() {
-		peers.NoteDisconnect(d, p, at)
+	if at, broken := m.breaks.brokenSince(name); broken && p.Placement != nil && !p.Gone() {
+		peers.RecordDisconnect(d, p, at)
 	}
 	m.rules.Peers().ExpirePeer(d, name, m.Presence.LastSeen(name))
 }

@@ -16,10 +16,10 @@ type refusals struct {
 const excuseEvery = 300 * time.Millisecond
 
 // NoteRefusal records that a replica could not let a caller in.
-func (m *Monitor) NoteRefusal(cause Cause) { m.refusals.pending.Store(int32(cause)) }
+func (m *Monitor) CallerRefused(cause Cause) { m.refusals.pending.Store(int32(cause)) }
 
 // excuseRefused restarts all heartbeat timeouts after a refusal, because the service cannot know whose it was.
-func (m *Monitor) excuseRefused(now time.Time) {
+func (m *Monitor) restartTimeoutsAfterRefusal(now time.Time) {
 	r := &m.refusals
 	if now.Sub(r.excusedAt) < excuseEvery {
 		return

@@ -29,22 +29,22 @@ func (c *resultCounts) add(d *state.Draft) {
 	defer c.mu.Unlock()
 	for i := range d.EndedRuns() {
 		if run := &d.EndedRuns()[i]; run.End == model.RunFailed {
-			c.of(d, run.Group).badRuns.Failed++
+			c.countsFor(d, run.Group).badRuns.Failed++
 		} else if run.End.Bad() {
-			c.of(d, run.Group).badRuns.Crashed++
+			c.countsFor(d, run.Group).badRuns.Crashed++
 		}
 	}
-	for i := range d.EndedSets() {
-		if set := &d.EndedSets()[i]; set.IsCrash() {
-			c.of(d, set.Group).badRuns.Crashed += len(set.Subscriptions)
+	for i := range d.EndedWatchedRuns() {
+		if set := &d.EndedWatchedRuns()[i]; set.IsCrash() {
+			c.countsFor(d, set.Group).badRuns.Crashed += len(set.Subscriptions)
 		}
 	}
 	for _, news := range d.StepResults {
-		c.of(d, news.Group).steps.Add(news.StepCounts)
+		c.countsFor(d, news.Group).steps.Add(news.StepCounts)
 	}
 }
 
-func (c *resultCounts) of(d *state.Draft, group string) *groupResults {
+func (c *resultCounts) countsFor(d *state.Draft, group string) *groupResults {
 	if c.byGroup[group] == nil { // the map is about to grow, so drop the groups that are gone
 		maps.DeleteFunc(c.byGroup, func(other string, _ *groupResults) bool { return !d.HasGroup(other) })
 		c.byGroup[group] = &groupResults{}

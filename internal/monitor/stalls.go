@@ -29,10 +29,10 @@ func (m *Monitor) recordWork(v *state.State, now time.Time, hb *model.Heartbeat)
 		}
 	}
 	for _, sub := range hb.Subscriptions {
-		if s := v.Stalls.Lingering(hb.Group, sub); s != nil {
+		if s := v.Stalls.FromEndedRun(hb.Group, sub); s != nil {
 			x := v.Placements.Get(state.Name(hb.Group, sub))
 			young := x != nil && now.Sub(x.Since) < m.rules.StuckAfter(hb.Group)
-			if !peers.StallLingers(s, work[sub], young) && !stepLingers(v, now, x, s, work[sub]) {
+			if !peers.EarlierStallLasts(s, work[sub], young) && !stepIsStillStalled(v, now, x, s, work[sub]) {
 				m.endedStalls.add(s.Name())
 			}
 		}
@@ -40,7 +40,7 @@ func (m *Monitor) recordWork(v *state.State, now time.Time, hb *model.Heartbeat)
 }
 
 // stepLingers reports whether a stalled step is under way again in a new run, so far without a result.
-func stepLingers(v *state.State, now time.Time, x *state.Placement, s *state.Stall, w model.Work) bool {
+func stepIsStillStalled(v *state.State, now time.Time, x *state.Placement, s *state.Stall, w model.Work) bool {
 	if x == nil || s.Reports == 0 || w.HasPosition {
 		return false
 	}
@@ -118,7 +118,7 @@ func (m *Monitor) reconcileStalls(d *state.Draft) {
 				Group: lag.Group, InstanceID: lag.InstanceID, Subscription: lag.Subscription, Position: lag.Position,
 				Since: lag.AdvancedAt.UTC(),
 			}, lag.BehindSeconds)
-			m.stalls.Start(name, m.rules.StuckAfter(lag.Group)) // a pause ends the stall, which may outlast it
+			m.stalls.Start(name, m.rules.StuckAfter(lag.Group))
 		}
 		if d.Full() {
 			return

@@ -11,9 +11,9 @@ import (
 // affects.
 func (m *Monitor) Stored(d *state.Draft) {
 	changed := slices.Concat(d.WrittenPeers(), d.ChangedReplies())
-	m.peers.advance(&d.State, changed, slices.Concat(d.Redeclared(), d.Restored))
-	for _, group := range d.Redeclared() {
-		m.followWorkload(&d.State, group)
+	m.peers.invalidate(&d.State, changed, slices.Concat(d.ChangedWorkloads(), d.Restored))
+	for _, group := range d.ChangedWorkloads() {
+		m.applyWorkloadSettings(&d.State, group)
 	}
 	for _, name := range d.WrittenPeers() {
 		m.updatePeer(d, name)
@@ -26,7 +26,7 @@ func (m *Monitor) Stored(d *state.Draft) {
 		}
 	}
 	m.Held.wake(changed...)
-	for _, group := range d.Redeclared() {
+	for _, group := range d.ChangedWorkloads() {
 		m.Held.wake(m.Held.peersOf(group)...)
 	}
 	m.logEntry(d)

@@ -15,7 +15,7 @@ type teamSettings struct {
 	byGroup map[string]model.TeamSettings
 }
 
-func (t *teamSettings) of(group string) model.TeamSettings {
+func (t *teamSettings) get(group string) model.TeamSettings {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
 	return t.byGroup[group]
@@ -40,9 +40,9 @@ func (t *teamSettings) load(v *state.State) {
 }
 
 // followWorkload adjusts the timeouts of a group's peers after its workload has changed.
-func (m *Monitor) followWorkload(v *state.State, group string) {
+func (m *Monitor) applyWorkloadSettings(v *state.State, group string) {
 	settings := v.Workloads.Of(group).TeamSettings
-	if reflect.DeepEqual(settings, m.teams.of(group)) {
+	if reflect.DeepEqual(settings, m.teams.get(group)) {
 		return
 	}
 	m.teams.set(group, settings)

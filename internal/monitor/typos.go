@@ -38,7 +38,7 @@ func (l *typoLog) isNew(inGroup string, now time.Time) bool {
 
 // NoteTypos remembers the warnings about an accepted message. It logs each once for the group, because
 // all its workers run the same code.
-func (m *Monitor) NoteTypos(k model.PeerKey, typos []string) {
+func (m *Monitor) RecordTypos(k model.PeerKey, typos []string) {
 	if len(typos) == 0 {
 		return
 	}

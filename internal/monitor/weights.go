@@ -30,7 +30,7 @@ const (
 )
 
 // average is the mean of one subscription's loads: a plain one at first, then a moving one.
-type average struct {
+type loadAverage struct {
 	mean    float64
 	covered time.Duration
 	// reportedAt is when the newest report arrived.
@@ -40,7 +40,7 @@ type average struct {
 }
 
 // add counts a load for the time since the previous report, or since the given time if that is later.
-func (a *average) add(now, since time.Time, load float64) {
+func (a *loadAverage) add(now, since time.Time, load float64) {
 	if a.reportedAt.After(since) {
 		since = a.reportedAt
 	}
@@ -56,35 +56,35 @@ type groupLoads struct {
 	since time.Time
 	// version is that of the workers whose reports are in the averages.
 	version  string
-	averages map[string]*average
+	averages map[string]*loadAverage
 }
 
 // scales turns reported loads into weights.
-type scales struct {
+type weightEstimator struct {
 	mu     sync.Mutex
 	groups map[string]*groupLoads
 	// due is the time of the next weighing.
 	due time.Time
 }
 
-func (s *scales) reset() {
+func (s *weightEstimator) reset() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.groups = nil
 }
 
-func (s *scales) loadsOf(group string, now time.Time) *groupLoads {
+func (s *weightEstimator) loadsOf(group string, now time.Time) *groupLoads {
 	if s.groups == nil {
 		s.groups = map[string]*groupLoads{}
 	}
 	if s.groups[group] == nil {
-		s.groups[group] = &groupLoads{since: now, averages: map[string]*average{}}
+		s.groups[group] = &groupLoads{since: now, averages: map[string]*loadAverage{}}
 	}
 	return s.groups[group]
 }
 
 // record adds the loads that a heartbeat reports for the subscriptions that its sender serves.
-func (s *scales) record(v *state.State, now time.Time, hb *model.Heartbeat) {
+func (s *weightEstimator) record(v *state.State, now time.Time, hb *model.Heartbeat) {
 	if len(hb.Loads) == 0 {
 		return
 	}
@@ -101,17 +101,17 @@ func (s *scales) record(v *state.State, now time.Time, hb *model.Heartbeat) {
 		g := s.loadsOf(hb.Group, now)
 		// Another version may have another unit. While two versions report, the averages never get old enough to count.
 		if g.version != version {
-			*g = groupLoads{since: now, version: version, averages: map[string]*average{}}
+			*g = groupLoads{since: now, version: version, averages: map[string]*loadAverage{}}
 		}
 		if g.averages[sub] == nil {
-			g.averages[sub] = &average{reportedAt: now}
+			g.averages[sub] = &loadAverage{reportedAt: now}
 		}
 		g.averages[sub].add(now, x.Since.Add(warmUp), load)
 	}
 }
 
 // weigh queues the weights that have changed, if a weighing is due.
-func (s *scales) weigh(d *state.Draft) {
+func (s *weightEstimator) updateWeights(d *state.Draft) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if d.Now.Before(s.due) {
@@ -120,14 +120,14 @@ func (s *scales) weigh(d *state.Draft) {
 	s.due = d.Now.Add(weighEvery)
 	kept := map[string]*groupLoads{}
 	for group := range d.Fleets.All() {
-		if s.groups[group] == nil && !d.Placements.Weighed(group) {
+		if s.groups[group] == nil && !d.Placements.HasWeights(group) {
 			continue
 		}
 		g := s.loadsOf(group, d.Now)
 		if d.Now.Sub(g.since) >= minCovered {
-			weighReadings(d, g.read(d, group))
+			queueWeights(d, g.collectReadings(d, group))
 		}
-		if len(g.averages) > 0 || d.Placements.Weighed(group) {
+		if len(g.averages) > 0 || d.Placements.HasWeights(group) {
 			kept[group] = g
 		}
 	}
@@ -135,16 +135,16 @@ func (s *scales) weigh(d *state.Draft) {
 }
 
 // reading is a subscription with its average.
-type reading struct {
-	*average
+type loadReading struct {
+	*loadAverage
 
 	placement *state.Placement
 }
 
 // read returns the subscriptions that have a recent average, and are not paused. It forgets those that were deleted,
 // or run without reports, and queues the removal of their weights.
-func (g *groupLoads) read(d *state.Draft, group string) (readings []reading) {
-	kept := make(map[string]*average, len(g.averages))
+func (g *groupLoads) collectReadings(d *state.Draft, group string) (readings []loadReading) {
+	kept := make(map[string]*loadAverage, len(g.averages))
 	cutoff := d.Now.Add(-loadWindow)
 	for name, x := range d.Placements.All(group) {
 		a := g.averages[x.Subscription]
@@ -155,7 +155,7 @@ func (g *groupLoads) read(d *state.Draft, group string) (readings []reading) {
 		case !silent && a != nil:
 			kept[x.Subscription] = a
 			if a.covered > 0 && x.Pause == nil && a.reportedAt.After(cutoff) {
-				readings = append(readings, reading{a, x})
+				readings = append(readings, loadReading{a, x})
 			}
 		}
 	}
@@ -163,9 +163,9 @@ func (g *groupLoads) read(d *state.Draft, group string) (readings []reading) {
 	return readings
 }
 
-func weighReadings(d *state.Draft, readings []reading) {
+func queueWeights(d *state.Draft, readings []loadReading) {
 	// A new leader has no averages yet, and must not lose the stored weights.
-	continueStored(readings)
+	seedFromStoredWeights(readings)
 	total := 0.0
 	for _, r := range readings {
 		total += r.mean
@@ -193,7 +193,7 @@ func weighReadings(d *state.Draft, readings []reading) {
 
 // continueStored lets new averages start from the stored weights, as after a failover or a rollout. A few minutes of
 // reports scatter more than those weights do, so the reports give only the unit.
-func continueStored(readings []reading) {
+func seedFromStoredWeights(readings []loadReading) {
 	loads := 0.0
 	weights := 0.0
 	for _, r := range readings {

@@ -45,7 +45,7 @@ type Elector interface {
 type EpochSource func(ctx context.Context, session string) (uint64, error)
 
 // Foreign says that the leader belongs to another installation than the given one. Otherwise it returns "".
-func (a Address) Foreign(own string) string {
+func (a Address) ForeignInstallation(own string) string {
 	if own == "" || a.Installation == "" || a.Installation == own {
 		return ""
 	}

@@ -9,7 +9,7 @@ import (
 // Metrics counts the service's activity. Implementations must be safe for concurrent use and must not block, because
 // every heartbeat calls them.
 type Metrics interface {
-	Heartbeat(outcome model.Outcome, entrance model.Entrance)
+	Heartbeat(outcome model.Outcome, entrance model.Transport)
 	Shutdown(outcome model.Outcome)
 	ClaimGranted()
 	// Acquire counts requests to acquire an election, by result: won, renewed, lost, refused.
@@ -33,7 +33,7 @@ const DroppedPeerLimit = "peer_limit"
 type NoMetrics struct{}
 
 // Heartbeat implements Metrics.
-func (NoMetrics) Heartbeat(model.Outcome, model.Entrance) {}
+func (NoMetrics) Heartbeat(model.Outcome, model.Transport) {}
 
 // Shutdown implements Metrics.
 func (NoMetrics) Shutdown(model.Outcome) {}

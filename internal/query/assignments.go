@@ -39,7 +39,7 @@ func (rd *Reader) Assignments(q AssignmentQuery) (model.List[state.Assignment], 
 			return (q.Group == "" || q.Group == r.Group) && q.Team.Has(r.Group)
 		}
 	} else {
-		list.of = within(v, q.Team, q.Group, ofGroup)
+		list.of = mergeTeamLists(v, q.Team, q.Group, ofGroup)
 	}
 	return list.page(q.Page)
 }

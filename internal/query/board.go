@@ -29,15 +29,15 @@ type Board struct {
 	// Causes are sorted by urgency.
 	Causes []Cause
 	// Seats are sorted by version and id, the New ones last. Unowned has the subscriptions that are on no worker.
-	Seats    []Seat
-	Unowned  []Square
-	Timeline Timeline
+	WorkerTiles []WorkerTile
+	Unowned     []SubscriptionTile
+	Timeline    Timeline
 	// Steps has the first of the steps: the late ones, then those with errors, and then the rest by name.
 	Steps model.List[Placement]
 }
 
 // Square is a subscription in its state.
-type Square struct {
+type SubscriptionTile struct {
 	Name  string
 	State health.State
 	// Weight is 0 unless it was measured: see state.AverageWeight.
@@ -45,7 +45,7 @@ type Square struct {
 }
 
 // Seat is a worker with its subscriptions.
-type Seat struct {
+type WorkerTile struct {
 	ID, Version string
 	Status      model.Status
 	Cordoned    bool
@@ -54,8 +54,8 @@ type Seat struct {
 	// Deadline is the end of its drain, or zero.
 	Deadline time.Time
 	// Capacity is 0 unless the worker has set a limit.
-	Capacity int
-	Squares  []Square
+	Capacity          int
+	SubscriptionTiles []SubscriptionTile
 	// Load is its load as a multiple of the workers' mean. It is 0 unless the group has weights.
 	Load float64
 	// TooLarge names its subscriptions that by themselves outweigh the mean by a quarter.
@@ -92,14 +92,14 @@ func (rd *Reader) Board(group string, period Period) (Board, error) {
 		b.FailedRuns = failedRuns(v, now, r, b.Failing)
 	}
 	// Reading the records takes most of the time, so one pass serves both the seats and the timeline.
-	ranked := period.bounded(now)
+	ranked := period.withDefaults(now)
 	downtimes := make([]downtime, 0, b.Declared)
-	work := seating{bySeat: make(map[string]*Seat, b.Capacity.Workers)}
+	work := tileBuilder{byWorker: make(map[string]*WorkerTile, b.Capacity.Workers)}
 	for _, x := range v.Placements.All(group) {
 		work.add(x, health.OfPlacement(v, now, x).State)
 		downtimes = append(downtimes, downtimeOf(v, x, ranked, now))
 	}
-	b.Seats = rd.seats(v, group, now, &work)
+	b.WorkerTiles = rd.workerTiles(v, group, now, &work)
 	b.Steps = rd.steps(v, group, now)
 	b.Unowned = slices.Concat(work.unowned, undeclaredWithoutWorker(v, group))
 	b.Timeline = drawTimeline(v, longestDown(v, group, downtimes, ranked), period, now)
@@ -107,7 +107,7 @@ func (rd *Reader) Board(group string, period Period) (Board, error) {
 }
 
 func failedRuns(v *state.State, now time.Time, r *state.Rollout, failing []string) (runs []Run) {
-	for _, name := range failing[:min(len(failing), Described)] {
+	for _, name := range failing[:min(len(failing), MaxDescribed)] {
 		key := model.SubscriptionKey{Group: r.Group, Subscription: name}
 		if run, found := health.BadRunOn(v, key, r.Version); found {
 			runs = append(runs, withLogs(v, now, &run))
@@ -116,79 +116,79 @@ func failedRuns(v *state.State, now time.Time, r *state.Rollout, failing []strin
 	return runs
 }
 
-func undeclaredWithoutWorker(v *state.State, group string) (squares []Square) {
+func undeclaredWithoutWorker(v *state.State, group string) (squares []SubscriptionTile) {
 	for name := range v.UndeclaredWithoutWorker(group) {
-		squares = append(squares, Square{Name: name, State: health.Waiting})
+		squares = append(squares, SubscriptionTile{Name: name, State: health.Waiting})
 	}
 	return squares
 }
 
 // seating sorts a group's subscriptions by the workers that they name.
-type seating struct {
-	bySeat  map[string]*Seat
-	unowned []Square
+type tileBuilder struct {
+	byWorker map[string]*WorkerTile
+	unowned  []SubscriptionTile
 }
 
-func (s *seating) of(id string) *Seat {
-	seat := s.bySeat[id]
+func (s *tileBuilder) tileFor(id string) *WorkerTile {
+	seat := s.byWorker[id]
 	if seat == nil {
-		seat = &Seat{ID: id}
-		s.bySeat[id] = seat
+		seat = &WorkerTile{ID: id}
+		s.byWorker[id] = seat
 	}
 	return seat
 }
 
-func (s *seating) add(x *state.Placement, is health.State) {
-	square := Square{x.Subscription, is, x.StoredWeight}
+func (s *tileBuilder) add(x *state.Placement, is health.State) {
+	square := SubscriptionTile{x.Subscription, is, x.StoredWeight}
 	if x.Owned() {
-		seat := s.of(x.Owner.ID)
-		seat.Squares = append(seat.Squares, square)
+		seat := s.tileFor(x.Owner.ID)
+		seat.SubscriptionTiles = append(seat.SubscriptionTiles, square)
 	} else if x.Condition() != state.Served {
 		s.unowned = append(s.unowned, square)
 	}
 	if id := x.Preparer(); id != "" {
-		s.of(id).Preparing = append(s.of(id).Preparing, x.Subscription)
+		s.tileFor(id).Preparing = append(s.tileFor(id).Preparing, x.Subscription)
 	}
 	if id := x.PinnedTo; id != "" {
-		s.of(id).Pinned = append(s.of(id).Pinned, x.Subscription)
+		s.tileFor(id).Pinned = append(s.tileFor(id).Pinned, x.Subscription)
 	}
 	if id := x.FailedOn; id != "" {
-		s.of(id).FailedHere = append(s.of(id).FailedHere, x.Subscription)
+		s.tileFor(id).FailedHere = append(s.tileFor(id).FailedHere, x.Subscription)
 	}
 }
 
-func (rd *Reader) seats(v *state.State, group string, now time.Time, work *seating) (seats []Seat) {
+func (rd *Reader) workerTiles(v *state.State, group string, now time.Time, work *tileBuilder) (seats []WorkerTile) {
 	watchOnly := v.Workloads.Of(group).WatchOnly
 	rollout := activeRollout(v, group, now)
 	mean := meanWeight(v, group)
 	troubled := troubledStates(v, group, now)
 	seats = slices.Grow(seats, v.Peers.CountWithStatus(group, model.StatusHealthy))
 	for _, p := range v.Peers.All(group) {
-		seat := *cmp.Or(work.bySeat[p.ID], &Seat{ID: p.ID})
+		seat := *cmp.Or(work.byWorker[p.ID], &WorkerTile{ID: p.ID})
 		works := !p.Gone() || p.Leaving()
 		missed := p.Status == model.StatusStale && (p.HasOrphans() || now.Sub(p.Since) < staleShownFor)
-		if !works && !missed && len(seat.Squares) == 0 {
+		if !works && !missed && len(seat.SubscriptionTiles) == 0 {
 			continue
 		}
 		seat.Version = p.Version()
 		seat.Status = p.Status
 		seat.Cordoned = p.Cordoned()
-		seat.New = rollout.Has(p)
+		seat.New = rollout.OnNewVersion(p)
 		seat.Overdue = p.Overdue
 		if works && (p.Placement == nil || watchOnly) {
-			seat.Squares = reportedSquares(p, troubled)
+			seat.SubscriptionTiles = reportedTiles(p, troubled)
 		}
 		if p.Leaving() {
 			seat.Status = model.StatusDraining
 			seat.Deadline = p.Drain.Deadline
 		}
-		seat.Capacity = rd.limitOf(p)
+		seat.Capacity = rd.ownCapacityOf(p)
 		if mean > 0 {
-			seat.weigh(mean)
+			seat.computeLoad(mean)
 		}
 		seats = append(seats, seat)
 	}
-	slices.SortFunc(seats, func(a, b Seat) int {
+	slices.SortFunc(seats, func(a, b WorkerTile) int {
 		switch {
 		case a.New != b.New && a.New:
 			return 1
@@ -204,14 +204,14 @@ func (rd *Reader) seats(v *state.State, group string, now time.Time, work *seati
 
 // meanWeight returns the mean load of a group's workers, or 0 unless the group has weights.
 func meanWeight(v *state.State, group string) float64 {
-	if !v.Placements.Weighed(group) {
+	if !v.Placements.HasWeights(group) {
 		return 0
 	}
-	return float64(v.Placements.OwnedWeight(group)) / float64(v.Peers.Sharing(group))
+	return float64(v.Placements.OwnedWeight(group)) / float64(v.Peers.CountSharingLoad(group))
 }
 
-func (s *Seat) weigh(mean float64) {
-	for _, square := range s.Squares {
+func (s *WorkerTile) computeLoad(mean float64) {
+	for _, square := range s.SubscriptionTiles {
 		share := float64(cmp.Or(square.Weight, state.AverageWeight)) / mean
 		s.Load += share
 		// With more workers than subscriptions, even an average one outweighs the mean.
@@ -222,7 +222,7 @@ func (s *Seat) weigh(mean float64) {
 }
 
 // limitOf returns the capacity that a worker has set, or 0.
-func (rd *Reader) limitOf(p *state.Peer) int {
+func (rd *Reader) ownCapacityOf(p *state.Peer) int {
 	if p.Eligible() && p.Placement.Capacity < rd.rules.MaxServed() {
 		return p.Placement.Capacity
 	}
@@ -246,14 +246,14 @@ func troubledStates(v *state.State, group string, now time.Time) map[string]heal
 }
 
 // reportedSquares returns the subscriptions of a peer that chooses its own work.
-func reportedSquares(p *state.Peer, troubled map[string]health.State) []Square {
+func reportedTiles(p *state.Peer, troubled map[string]health.State) []SubscriptionTile {
 	usual := health.Served
 	if p.Leaving() {
 		usual = health.Stopping
 	}
-	squares := make([]Square, len(p.Reported))
+	squares := make([]SubscriptionTile, len(p.Reported))
 	for i, name := range p.Reported {
-		squares[i] = Square{Name: name, State: cmp.Or(troubled[name], usual)}
+		squares[i] = SubscriptionTile{Name: name, State: cmp.Or(troubled[name], usual)}
 	}
 	return squares
 }

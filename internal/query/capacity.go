@@ -19,17 +19,18 @@ type Capacity struct {
 }
 
 func (rd *Reader) capacityOf(v *state.State, group string) Capacity {
-	workers := v.Peers.CountWithStatus(group, model.StatusHealthy) - v.Peers.Choosers(group) - v.Peers.Cordoned(group)
+	workers := v.Peers.CountWithStatus(group, model.StatusHealthy) -
+		v.Peers.CountHealthyWatched(group) - v.Peers.Cordoned(group)
 	return Capacity{
-		Workers: workers, Places: v.Peers.Places(group), Used: v.Placements.Owned(group),
-		ServiceLimit: rd.rules.Placement().ServiceLimit(v, group), CanLose: canLose(v, group),
+		Workers: workers, Places: v.Peers.TotalCapacity(group), Used: v.Placements.Owned(group),
+		ServiceLimit: rd.rules.Placement().ServiceLimit(v, group), CanLose: losableWorkers(v, group),
 	}
 }
 
-func canLose(v *state.State, group string) *int {
+func losableWorkers(v *state.State, group string) *int {
 	needed := v.Placements.CountIn(group, "") - v.Placements.CountIn(group, state.Paused)
-	places := v.Peers.Places(group)
-	if needed == 0 || places == 0 || v.Peers.DifferentOffers(group) > 1 || v.Peers.Choosers(group) > 0 ||
+	places := v.Peers.TotalCapacity(group)
+	if needed == 0 || places == 0 || v.Peers.DifferentOffers(group) > 1 || v.Peers.CountHealthyWatched(group) > 0 ||
 		v.Workloads.Of(group).WatchOnly {
 		return nil
 	}

@@ -34,7 +34,7 @@ type Cause struct {
 
 const (
 	// Described is how many subscriptions of one Cause are in its First, and how many FailedRuns a Board has.
-	Described = 3
+	MaxDescribed = 3
 	// causesShown is how many causes of one state have a Cause of their own.
 	causesShown = 8
 )
@@ -58,7 +58,7 @@ func (rd *Reader) causes(v *state.State, group string, now time.Time) []Cause {
 	}
 	all := byKey.sorted()
 	for i := range all {
-		for _, name := range ranges.First(all[i].Names, Described) {
+		for _, name := range ranges.First(all[i].Names, MaxDescribed) {
 			k := model.SubscriptionKey{Group: group, Subscription: name}
 			all[i].First = append(all[i].First, rd.describeAny(v, now, k))
 		}
@@ -86,7 +86,7 @@ func troubledRuns(v *state.State, group string) map[string]bool {
 type causeSet map[CauseKey]*Cause
 
 func (set causeSet) add(name string, s *health.Status) {
-	key := CauseKey{s.State, state.TextKind(s.Cause, name)}
+	key := CauseKey{s.State, state.ErrorFingerprint(s.Cause, name)}
 	if set[key] == nil {
 		set[key] = &Cause{CauseKey: key, Since: s.Since}
 	}

@@ -27,31 +27,33 @@ func (rd *Reader) Checkpoint(k model.SubscriptionKey) (*state.Checkpoint, error)
 	return nil, model.NotFound("checkpoint", k.Group+"/"+k.Subscription)
 }
 
-// Formers returns one page of a group's former values.
-func (rd *Reader) Formers(group string, f model.FormerFilter, p model.Page) (model.List[*state.Former], error) {
+// Formers returns one page of a group's previous checkpoint values.
+func (rd *Reader) Formers(
+	group string, f model.FormerFilter, p model.Page,
+) (model.List[*state.FormerCheckpoint], error) {
 	v := rd.view()
-	matches, err := formerTest(v, rd.now(), group, f)
+	matches, err := formerMatcher(v, rd.now(), group, f)
 	if err != nil {
-		return model.List[*state.Former]{}, err
+		return model.List[*state.FormerCheckpoint]{}, err
 	}
-	list := listing[*state.Former, *state.Former]{
+	list := listing[*state.FormerCheckpoint, *state.FormerCheckpoint]{
 		kind: "fv", of: v.FormerTable(f.Earlier).In(group), matches: matches,
-		show: func(f *state.Former) *state.Former { return f },
+		show: func(f *state.FormerCheckpoint) *state.FormerCheckpoint { return f },
 	}
 	return list.page(p)
 }
 
 // FormersToUndo returns one value for each subscription of a filter. It fails if the values have several causes.
-func (rd *Reader) FormersToUndo(group string, f model.FormerFilter) (chosen []*state.Former, _ error) {
+func (rd *Reader) FormersToUndo(group string, f model.FormerFilter) (chosen []*state.FormerCheckpoint, _ error) {
 	v := rd.view()
-	matches, err := formerTest(v, rd.now(), group, f)
+	matches, err := formerMatcher(v, rd.now(), group, f)
 	if err != nil {
 		return nil, err
 	}
 	causes := map[model.FormerCause]bool{}
 	hasOne := map[string]bool{}
 	for former := range v.AllFormers(group) {
-		repeats := former.Cause == model.LostByUndo && f.Cause == "" // a repeated command must not reverse itself
+		repeats := former.Cause == model.LostByUndo && f.Cause == ""
 		if !matches(former) || repeats || former.Earlier && !f.Earlier {
 			continue
 		}
@@ -67,23 +69,25 @@ func (rd *Reader) FormersToUndo(group string, f model.FormerFilter) (chosen []*s
 	return chosen, nil
 }
 
-func formerTest(v *state.State, now time.Time, group string, f model.FormerFilter) (func(*state.Former) bool, error) {
+func formerMatcher(
+	v *state.State, now time.Time, group string, f model.FormerFilter,
+) (func(*state.FormerCheckpoint) bool, error) {
 	hasName, err := f.Matcher()
 	last := v.Rollouts.LastForward(group)
-	return func(r *state.Former) bool {
-		return !isOfEarlier(r, last) && hasName(r.Subscription) && (f.Cause == "" || r.Cause == f.Cause) &&
+	return func(r *state.FormerCheckpoint) bool {
+		return !isFromEarlierRollout(r, last) && hasName(r.Subscription) && (f.Cause == "" || r.Cause == f.Cause) &&
 			(f.Within == 0 || now.Sub(r.LostAt) <= f.Within)
 	}, err
 }
 
 // isOfEarlier is true for the value of a subscription that the last rollout has not reached. An undo must spare it.
-func isOfEarlier(f *state.Former, last *state.Rollout) bool {
+func isFromEarlierRollout(f *state.FormerCheckpoint, last *state.Rollout) bool {
 	return f.Cause == model.LostByRollout && last != nil && f.Rollout != last.Number
 }
 
-func formersOf(v *state.State, x *state.Placement) (all []*state.Former) {
+func formersOf(v *state.State, x *state.Placement) (all []*state.FormerCheckpoint) {
 	for f := range v.AllFormers(x.Group, x.Subscription) {
-		if !isOfEarlier(f, v.Rollouts.LastForward(x.Group)) {
+		if !isFromEarlierRollout(f, v.Rollouts.LastForward(x.Group)) {
 			all = append(all, f)
 		}
 	}

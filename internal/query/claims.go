@@ -36,7 +36,9 @@ type ClaimQuery struct {
 // DescribeClaim converts a stored claim into the form that readers see.
 func (rd *Reader) DescribeClaim(v *state.State, r *state.Claim) Claim {
 	return Claim{
-		Claim: *r, NotBefore: rd.rules.Takeover().ReadyAt(v, r), Inherited: r.Active() && v.Terms.Inherited(r.Token),
+		Claim:     *r,
+		NotBefore: rd.rules.Takeover().ReadyAt(v, r),
+		Inherited: r.Active() && v.Terms.IsFromEarlierTerm(r.Token),
 	}
 }
 
@@ -75,14 +77,14 @@ func (rd *Reader) Claims(q ClaimQuery) (model.List[Claim], error) {
 		list.of = v.Claims.Newest(state.NarrowestScope("", q.InstanceID, q.Subscription), q.State...)
 		list.matches = func(r *state.Claim) bool { return matchesClaim(&q, r) }
 	} else {
-		list.of = within(v, q.Team, q.Group, ofGroup)
+		list.of = mergeTeamLists(v, q.Team, q.Group, ofGroup)
 	}
 	return list.page(q.Page)
 }
 
 // AwaitClaims is like Claims, but first waits until a matching active claim is ready or has ended, or until ctx ends.
 func (rd *Reader) AwaitClaims(ctx context.Context, q ClaimQuery) (model.List[Claim], error) {
-	if _, _, err := q.Read("c"); err != nil {
+	if _, _, err := q.Parse("c"); err != nil {
 		return model.List[Claim]{}, err
 	}
 	var waiting []*state.Claim

@@ -75,7 +75,7 @@ func (rd *Reader) AwaitElection(
 func (rd *Reader) Elections(q ElectionQuery) (model.List[Election], error) {
 	v := rd.view()
 	inStates := func(states ...model.ElectionState) state.List[*state.Election] {
-		return within(v, q.Team, q.Group, func(group string) state.List[*state.Election] {
+		return mergeTeamLists(v, q.Team, q.Group, func(group string) state.List[*state.Election] {
 			return v.Elections.Select(group, states...)
 		})
 	}
@@ -85,7 +85,7 @@ func (rd *Reader) Elections(q ElectionQuery) (model.List[Election], error) {
 	if q.ByState {
 		var lists []state.List[*state.Election]
 		for i, s := range q.State {
-			lists = append(lists, inStates(s).Ranked(strconv.Itoa(i)))
+			lists = append(lists, inStates(s).WithRank(strconv.Itoa(i)))
 		}
 		list.of = state.Union(lists...)
 	}

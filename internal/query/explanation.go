@@ -17,7 +17,7 @@ type Explanation struct {
 }
 
 // Step is something that will happen.
-type Step = placement.Step
+type Step = placement.UpcomingStep
 
 // Candidate is one worker in an Explanation: see choice.Standing.
 type Candidate struct {
@@ -38,9 +38,9 @@ func (rd *Reader) Explain(k model.SubscriptionKey) (Explanation, error) {
 	}
 	d := rd.scratch(v)
 	d.QuietUntil = rd.monitor.GraceUntil(d.Now)
-	if choosesNoOwner(v, k) {
+	if isLeftToWorkers(v, k) {
 		e := explainWatched(d, k)
-		e.Summary = withUnheard(e.Summary, v, k)
+		e.Summary = withLostMessages(e.Summary, v, k)
 		return e, nil
 	}
 	var e placement.Explanation
@@ -50,7 +50,7 @@ func (rd *Reader) Explain(k model.SubscriptionKey) (Explanation, error) {
 	} else {
 		e, err = rd.rules.Placement().Explain(d, k)
 	}
-	out := Explanation{Summary: withUnheard(e.Summary, v, k), WorkerCount: len(e.Workers), Next: e.Next}
+	out := Explanation{Summary: withLostMessages(e.Summary, v, k), WorkerCount: len(e.Workers), Next: e.Next}
 	for _, s := range e.Workers[:min(len(e.Workers), maxCandidates)] {
 		out.Workers = append(out.Workers, Candidate{
 			ID: s.Worker.ID, Version: s.Worker.Version(), Subscriptions: v.Placements.Count(k.Group, s.Worker.ID),

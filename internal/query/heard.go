@@ -9,11 +9,11 @@ import (
 
 // heardBefore returns when a healthy peer's newest heartbeat arrived. One of the last second does not count, because it
 // may be that of a restart which is not stored yet.
-func (rd *Reader) heardBefore(now time.Time) func(*state.Peer) time.Time {
+func (rd *Reader) lastHeardFunc(now time.Time) func(*state.Peer) time.Time {
 	return func(p *state.Peer) time.Time {
 		last := rd.monitor.Presence.LastSeen(p.Name())
 		if now.Sub(last) < time.Second {
-			if seen := rd.monitor.Presence.Sighting(p.Name()); len(seen.Intervals) > 0 {
+			if seen := rd.monitor.Presence.Info(p.Name()); len(seen.Intervals) > 0 {
 				last = seen.LastSeen.Add(-seen.Intervals[len(seen.Intervals)-1])
 			}
 		}

@@ -25,7 +25,7 @@ type Hour [60]Minute
 // history has the last hour of each group. It is only in the memory of the leader.
 type history struct {
 	mu      sync.Mutex
-	byGroup map[string][]stretch
+	byGroup map[string][]minuteRange
 	// segments has the samples of each group that exists.
 	segments map[string][]state.Sample
 	// stale has the number of each group's stale workers at the last sample. A rise counts as crashes.
@@ -35,7 +35,7 @@ type history struct {
 }
 
 // stretch is a series of equal minutes, so that a calm group needs little memory.
-type stretch struct {
+type minuteRange struct {
 	Minute
 
 	first, last int64
@@ -112,13 +112,13 @@ func (h *history) add(now int64, samples map[string]Minute, worst []string) {
 	defer h.mu.Unlock()
 	h.worst = worst
 	if h.byGroup == nil {
-		h.byGroup = map[string][]stretch{}
+		h.byGroup = map[string][]minuteRange{}
 	}
 	for group, m := range samples {
 		h.byGroup[group] = withSample(h.byGroup[group], now, m)
 	}
 	for group, past := range h.byGroup {
-		past = slices.DeleteFunc(past, func(s stretch) bool { return s.last <= now-int64(len(Hour{})) })
+		past = slices.DeleteFunc(past, func(s minuteRange) bool { return s.last <= now-int64(len(Hour{})) })
 		h.byGroup[group] = past
 		if len(past) == 0 {
 			delete(h.byGroup, group)
@@ -127,7 +127,7 @@ func (h *history) add(now int64, samples map[string]Minute, worst []string) {
 }
 
 // withSample keeps the current minute in a stretch of its own, because it may still get worse.
-func withSample(past []stretch, now int64, m Minute) []stretch {
+func withSample(past []minuteRange, now int64, m Minute) []minuteRange {
 	n := len(past)
 	if n > 0 && past[n-1].last >= now {
 		current := &past[n-1].Minute
@@ -138,7 +138,7 @@ func withSample(past []stretch, now int64, m Minute) []stretch {
 		past[n-2].last = past[n-1].last
 		past = past[:n-1]
 	}
-	return append(past, stretch{m, now, now})
+	return append(past, minuteRange{m, now, now})
 }
 
 func (h *history) worstGroups() []string {

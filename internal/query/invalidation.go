@@ -22,7 +22,7 @@ type Invalidation struct {
 const feedEvery = 100 * time.Millisecond
 
 // progress is a snapshot of the counters that show whether anything has changed.
-type progress struct {
+type changeCounters struct {
 	// revision is the sum of the counters, so it grows with every change while this process runs.
 	revision   uint64
 	entry      uint64
@@ -43,7 +43,7 @@ type replicaStatus struct {
 // Invalidations calls deliver once at the start, and then after changes, at most every 100 ms. It returns when ctx ends
 // or deliver fails.
 func (rd *Reader) Invalidations(ctx context.Context, deliver func(Invalidation) error) error {
-	_, known := rd.progress()
+	_, known := rd.readChangeCounters()
 	if err := deliver(Invalidation{Revision: known.revision}); err != nil {
 		return err
 	}
@@ -55,8 +55,8 @@ func (rd *Reader) Invalidations(ctx context.Context, deliver func(Invalidation) 
 			return ctx.Err()
 		case <-poll.C:
 		}
-		v, now := rd.progress()
-		if scopes := changed(v, &known, &now); len(scopes) > 0 {
+		v, now := rd.readChangeCounters()
+		if scopes := changedScopes(v, &known, &now); len(scopes) > 0 {
 			if err := deliver(Invalidation{Scopes: scopes, Revision: now.revision}); err != nil {
 				return err
 			}
@@ -65,8 +65,8 @@ func (rd *Reader) Invalidations(ctx context.Context, deliver func(Invalidation) 
 	}
 }
 
-func (rd *Reader) progress() (*state.State, progress) {
-	now := progress{leader: rd.replica.Leader()}
+func (rd *Reader) readChangeCounters() (*state.State, changeCounters) {
+	now := changeCounters{leader: rd.replica.Leader()}
 	now.heartbeats, now.renewals = rd.monitor.Activity()
 	for _, p := range rd.replica.Health() {
 		now.ready = append(now.ready, p.Ready)
@@ -86,10 +86,10 @@ func (rd *Reader) progress() (*state.State, progress) {
 }
 
 // changed returns the scopes that differ between two snapshots of progress.
-func changed(v *state.State, known, now *progress) (scopes []string) {
+func changedScopes(v *state.State, known, now *changeCounters) (scopes []string) {
 	alarms := max(v.Stalls.Changed(), v.PeerAlarms.Changed(), v.CheckpointAlarms.Changed(), v.BusOutages.Changed(),
 		v.Crashes.Changed(), v.Rollouts.Changed(), v.WatchedRollouts.Changed(), v.RolloutLogs.Changed(),
-		v.Suspensions.Changed(), v.BusTroubles.Changed())
+		v.Suspensions.Changed(), v.BusAlarms.Changed())
 	for _, s := range []struct {
 		name    string
 		changed bool

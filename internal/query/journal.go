@@ -88,7 +88,7 @@ const listEvents = "events"
 // page.
 func (rd *Reader) Events(q EventQuery) (model.List[JournalEntry], error) {
 	list := model.List[JournalEntry]{Items: []JournalEntry{}}
-	limit, key, err := q.Read(listEvents)
+	limit, key, err := q.Parse(listEvents)
 	if err != nil {
 		return list, err
 	}
@@ -112,7 +112,7 @@ func (rd *Reader) Events(q EventQuery) (model.List[JournalEntry], error) {
 		found = func(e *state.Event) bool { return names(e.JSON) }
 	}
 	list.Partial = searches && selected.Len > MaxExamined
-	q.Q = "" // found applies the search, so Matches must not
+	q.Q = "" // found applies the search, so Matches must not apply it again
 	if !searches {
 		list.Total = selected.Len
 	} else if !list.Partial {
@@ -132,7 +132,7 @@ func (rd *Reader) Events(q EventQuery) (model.List[JournalEntry], error) {
 		examined++
 		after = at
 		if hit {
-			list.Items = append(list.Items, entry(at, e))
+			list.Items = append(list.Items, decodedEntry(at, e))
 		}
 	}
 	list.Total = max(list.Total, len(list.Items))

@@ -16,15 +16,15 @@ type Lag struct {
 	Stalled bool
 }
 
-func lagIn(v *state.State, lag *presence.Lag) Lag {
-	return Lag{*lag, v.Stalls.On(lag.Group, lag.InstanceID, lag.Subscription) != nil}
+func describeLag(v *state.State, lag *presence.Lag) Lag {
+	return Lag{*lag, v.Stalls.OnPeer(lag.Group, lag.InstanceID, lag.Subscription) != nil}
 }
 
 // Lags returns the lags of a group ("" for all), the furthest behind first. most limits their number.
 func (rd *Reader) Lags(group string, limit int) (lags []Lag) {
 	v := rd.view()
 	for _, lag := range rd.monitor.Lags.Furthest(group, limit) {
-		lags = append(lags, lagIn(v, &lag))
+		lags = append(lags, describeLag(v, &lag))
 	}
 	return lags
 }
@@ -35,7 +35,7 @@ func (rd *Reader) Lag(peer model.PeerKey, subscription string) *Lag {
 	if !known {
 		return nil
 	}
-	return new(lagIn(rd.view(), &lag))
+	return new(describeLag(rd.view(), &lag))
 }
 
 // DeclaredLags returns the largest lag of each declared or offered subscription of a team, up to a number. If there
@@ -47,13 +47,13 @@ func (rd *Reader) DeclaredLags(team model.Team, limit int) (lags []Lag) {
 	for i, group := range groups {
 		rd.visitDeclaredLags(v, group, limit+1, func(*presence.Lag) { counts[i]++ })
 	}
-	level := max(1, quota.Level(counts, limit))
+	level := max(1, quota.FairShare(counts, limit))
 	for i, group := range groups {
 		rd.visitDeclaredLags(v, group, level, func(lag *presence.Lag) {
-			lags = append(lags, lagIn(v, new(lag.Snapshot())))
+			lags = append(lags, describeLag(v, new(lag.Snapshot())))
 		})
 		if counts[i] > level {
-			rd.monitor.NoteTrim(model.UsageKey{Group: group, Resource: model.ResourceSeries})
+			rd.monitor.RecordTrim(model.UsageKey{Group: group, Resource: model.ResourceSeries})
 		}
 	}
 	slices.SortStableFunc(lags, func(a, b Lag) int { return cmp.Compare(b.BehindSeconds, a.BehindSeconds) })

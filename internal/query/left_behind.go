@@ -29,12 +29,12 @@ func (rd *Reader) LeftBehind(group string, workers int) (list []LeftBehind) {
 	stopped := func(o state.OrphanRef) bool { return o.State != model.OrphanResolved && !o.Covered() }
 	orphans := v.OldestOrphans(group, stopped)
 	if group == "" && v.Placements.CountIn("", "") > 0 {
-		orphans = orphansOfChoosers(v, "", stopped)
+		orphans = watchedOrphans(v, "", stopped)
 	}
 	var leavers []*state.Peer
 	alarmAt := map[*state.Peer]time.Time{}
 	for _, o := range orphans.From("") {
-		if len(leavers) == sampled {
+		if len(leavers) == maxSampled {
 			break
 		}
 		if _, seen := alarmAt[o.Peer]; o.Peer != nil && !seen {

@@ -24,9 +24,9 @@ const (
 )
 
 // sorted reads all matching peers, and sorts them in the query's order.
-func (rd *Reader) sorted(v *state.State, q *PeerQuery, peers state.List[*state.Peer]) state.List[*state.Peer] {
+func (rd *Reader) sortPeers(v *state.State, q *PeerQuery, peers state.List[*state.Peer]) state.List[*state.Peer] {
 	candidates := peers.From("")
-	if 2*peers.Len > v.Peers.Len() { // an index needs a lookup for each record
+	if 2*peers.Len > v.Peers.Len() { // for most of the table, a scan is faster than a lookup for each index key
 		candidates = v.Peers.All()
 	}
 	matching := make([]state.Keyed[*state.Peer], 0, peers.Len)

@@ -90,7 +90,7 @@ func VersionOf(list model.List[Orphan]) string {
 const maxNamed = 20
 
 // named returns the instance ids of the first maxNamed peers of a list, and the length of the whole list.
-func named(peers state.List[*state.Peer]) (ids []string, n int) {
+func firstIDs(peers state.List[*state.Peer]) (ids []string, n int) {
 	for _, p := range peers.From("") {
 		ids = append(ids, p.ID)
 		if len(ids) == maxNamed {
@@ -108,7 +108,7 @@ func (rd *Reader) DescribeOrphan(v *state.State, o state.OrphanRef) Orphan {
 		Cause: a.CauseOf(o.Orphan), Intent: a.Intent, State: o.State, Resolution: o.Resolution, OpenedAt: o.OpenedAt,
 		ResolvedAt: o.ResolvedAt, Deadline: a.Deadline, LastSeen: a.LastSeen, DismissReason: o.Reason,
 	}
-	view.CoveredBy, _ = named(v.Peers.Serving(o.Group, o.Subscription))
+	view.CoveredBy, _ = firstIDs(v.Peers.Serving(o.Group, o.Subscription))
 	if p := o.Peer; p != nil { // the peer may still send heartbeats
 		view.LastSeen = model.Later(a.LastSeen, rd.monitor.Presence.LastSeen(p.Name()).UTC())
 	}
@@ -148,8 +148,8 @@ func (rd *Reader) Orphan(id string) (Orphan, error) {
 func (rd *Reader) Orphans(q OrphanQuery) (model.List[Orphan], error) {
 	v := rd.view()
 	list := rd.orphanListing(v, q)
-	if q.Group == "" && q.Team.Bound() {
-		list.of = within(v, q.Team, q.Group, func(group string) state.List[state.OrphanRef] {
+	if q.Group == "" && q.Team.Restricted() {
+		list.of = mergeTeamLists(v, q.Team, q.Group, func(group string) state.List[state.OrphanRef] {
 			one := q
 			one.Group = group
 			return rd.orphanListing(v, one).of
@@ -166,7 +166,7 @@ func (rd *Reader) orphanListing(v *state.State, q OrphanQuery) listing[state.Orp
 	switch {
 	case q.Unplaced && v.Placements.CountIn(q.Group, "") > 0:
 		list.kind = "o/unplaced"
-		list.of = orphansOfChoosers(v, q.Group, inClass)
+		list.of = watchedOrphans(v, q.Group, inClass)
 		list.bounded = true
 		list.matches = func(o state.OrphanRef) bool {
 			x := v.Placements.Get(state.Name(o.Group, o.Subscription))
@@ -200,7 +200,7 @@ func (rd *Reader) orphanListing(v *state.State, q OrphanQuery) listing[state.Orp
 }
 
 // orphansOfChoosers is mostUrgentOrphans without the groups in which the service places everything.
-func orphansOfChoosers(v *state.State, only string, keep func(state.OrphanRef) bool) state.List[state.OrphanRef] {
+func watchedOrphans(v *state.State, only string, keep func(state.OrphanRef) bool) state.List[state.OrphanRef] {
 	var lists []state.List[state.OrphanRef]
 	for group := range groupsOf(v, only) {
 		if v.UsesClaims(group) {
@@ -216,9 +216,9 @@ func mostUrgentOrphans(v *state.State, group string, keep func(state.OrphanRef) 
 	ranked := func(rank string) func(state.OrphanRef) bool {
 		return func(o state.OrphanRef) bool { return keep(o) && orphanRank(o) == rank }
 	}
-	lists := []state.List[state.OrphanRef]{v.Orphans(group, ranked(rankResolved)).Ranked(rankResolved)}
+	lists := []state.List[state.OrphanRef]{v.Orphans(group, ranked(rankResolved)).WithRank(rankResolved)}
 	for _, rank := range []string{rankStopped, rankPastDeadline, rankDraining} {
-		lists = append(lists, v.OldestOrphans(group, ranked(rank)).Ranked(rank))
+		lists = append(lists, v.OldestOrphans(group, ranked(rank)).WithRank(rank))
 	}
 	return state.Union(lists...)
 }

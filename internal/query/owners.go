@@ -52,10 +52,10 @@ type ownerMap struct {
 	builtAt  time.Time
 }
 
-func (m *ownerMaps) noteChanges(d *state.Draft) {
+func (m *ownerMaps) recordChanges(d *state.Draft) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	for _, group := range d.Rerouted() {
+	for _, group := range d.ChangedOwnerMaps() {
 		if known := m.byGroup[group]; known != nil {
 			known.changed.Store(d.Number)
 		}
@@ -70,7 +70,7 @@ func (m *ownerMaps) reset() {
 }
 
 // of returns a group's cache. If the group has no subscriptions, it returns the answer instead.
-func (m *ownerMaps) of(view func() *state.State, group string) (*ownerMap, *Owners) {
+func (m *ownerMaps) cacheFor(view func() *state.State, group string) (*ownerMap, *Owners) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	v := view()
@@ -91,8 +91,8 @@ func (m *ownerMaps) of(view func() *state.State, group string) (*ownerMap, *Owne
 }
 
 // ownersNow reads a group's owners at most every minWakeInterval. late is how long a newer version must wait.
-func (rd *Reader) ownersNow(group string) (o *Owners, late time.Duration) {
-	cache, none := rd.owners.of(rd.view, group)
+func (rd *Reader) cachedOwners(group string) (o *Owners, late time.Duration) {
+	cache, none := rd.owners.cacheFor(rd.view, group)
 	if cache == nil {
 		return none, 0
 	}
@@ -129,7 +129,7 @@ func ownersIn(v *state.State, group string) *Owners {
 
 // Owners returns who serves a group's subscriptions. It can be 100 ms behind.
 func (rd *Reader) Owners(group string) *Owners {
-	o, _ := rd.ownersNow(group)
+	o, _ := rd.cachedOwners(group)
 	return o
 }
 
@@ -137,7 +137,7 @@ func (rd *Reader) Owners(group string) *Owners {
 func (rd *Reader) AwaitOwners(ctx context.Context, group string, known uint64) *Owners {
 	for {
 		changed := rd.signals.owners.on(group)
-		o, late := rd.ownersNow(group)
+		o, late := rd.cachedOwners(group)
 		switch {
 		case o.Version != known || ctx.Err() != nil:
 			return o

@@ -13,7 +13,7 @@ import (
 const MaxExamined = 20_000
 
 // sampled bounds the lists that are read for an estimate, so that it stays cheap during a mass failure.
-const sampled = 1000
+const maxSampled = 1000
 
 // listing describes how to cut one page out of a sorted list of records.
 type listing[R, T any] struct {
@@ -29,7 +29,7 @@ type listing[R, T any] struct {
 
 func (l *listing[R, T]) page(p model.Page) (model.List[T], error) {
 	list := model.List[T]{Items: []T{}, Partial: l.matches != nil && l.bounded && l.of.Len > MaxExamined}
-	limit, after, err := p.Read(l.kind)
+	limit, after, err := p.Parse(l.kind)
 	if err != nil {
 		return list, err
 	}
@@ -81,7 +81,7 @@ func exactFirst[R any](of state.List[R], hits map[string]R, name func(string, R)
 		}
 	}}
 	const beforeAnyKey = "\x00"
-	return state.Union(state.Sorted(hits).Ranked(beforeAnyKey), others)
+	return state.Union(state.Sorted(hits).WithRank(beforeAnyKey), others)
 }
 
 // mapped converts the records of a list.

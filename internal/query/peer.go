@@ -114,14 +114,14 @@ func DescribeCordon(v *state.State, p *state.Peer) *Cordon {
 // describePeer combines a peer's stored record with its newest heartbeat.
 func (rd *Reader) describePeer(v *state.State, r *state.Peer) Peer {
 	now := rd.now()
-	seen := rd.monitor.Presence.Sighting(r.Name())
+	seen := rd.monitor.Presence.Info(r.Name())
 	p := Peer{
 		Group: r.Group, InstanceID: r.ID, Status: r.Status, Overdue: r.Overdue,
 		LastSeen:      model.Later(r.LastSeen, seen.LastSeen),
 		Subscriptions: r.Serves, Labels: r.Labels, Incarnation: r.Incarnation, FirstSeen: r.FirstSeen,
 		Intervals: seen.Intervals, Stuck: r.Stuck != nil, Flapping: r.Flapping,
 		Placed: r.Placement != nil && !v.Workloads.Of(r.Group).WatchOnly, Cordon: DescribeCordon(v, r),
-		Capacity: rd.limitOf(r), EndUncertain: r.EndUncertain(),
+		Capacity: rd.ownCapacityOf(r), EndUncertain: r.EndUncertain(),
 		Assigned:         v.Assignments.CountFor(r.Group, r.ID),
 		HeartbeatTimeout: rd.rules.Peers().TimeoutOf(r), Directives: rd.Directives(v, r.Group, r.ID),
 		IDConflict: peers.HasIDConflict(r, now, rd.rules.Timeout(r.Group)) && r.IDConflict.Confirmed,

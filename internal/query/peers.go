@@ -43,19 +43,19 @@ func (rd *Reader) Peers(q PeerQuery) (model.List[Peer], error) {
 	inClass := func(r *state.Peer) bool { return matchesPeerClass(&q, r) }
 	ofGroup := func(group string) state.List[*state.Peer] { return candidates(v, group, &q, inClass) }
 	list := listing[*state.Peer, Peer]{
-		kind: "p", of: within(v, q.Team, q.Group, ofGroup), bounded: true,
+		kind: "p", of: mergeTeamLists(v, q.Team, q.Group, ofGroup), bounded: true,
 		show: func(r *state.Peer) Peer { return rd.describePeer(v, r) },
 	}
 	indexed := q.Q == "" && q.Subscription == "" && len(q.Labels) <= 1
 	switch {
 	case q.Order == OrderUrgency && indexed && len(q.Labels) == 0:
 		list.kind = "p/" + string(q.Order)
-		list.of = within(v, q.Team, q.Group, func(group string) state.List[*state.Peer] {
+		list.of = mergeTeamLists(v, q.Team, q.Group, func(group string) state.List[*state.Peer] {
 			return v.Peers.MostUrgent(group, inClass)
 		})
 	case q.Order != "" && list.of.Len <= MaxExamined:
 		list.kind = "p/" + string(q.Order)
-		list.of = rd.sorted(v, &q, list.of)
+		list.of = rd.sortPeers(v, &q, list.of)
 	case !indexed:
 		list.matches = q.Matches
 		if q.Q != "" && list.of.Len > MaxExamined {
@@ -152,7 +152,7 @@ func (q *PeerQuery) Matches(r *state.Peer) bool {
 	case q.Group != "" && q.Group != r.Group,
 		!matchesPeerClass(q, r),
 		q.Subscription != "" && !slices.Contains(r.Serves, q.Subscription),
-		!containsFold(r.ID, q.Q) && (!q.Dashboard || !isFoundBy(r, q.Q)):
+		!containsFold(r.ID, q.Q) && (!q.Dashboard || !matchesSearch(r, q.Q)):
 		return false
 	}
 	for label, value := range q.Labels {
@@ -164,7 +164,7 @@ func (q *PeerQuery) Matches(r *state.Peer) bool {
 }
 
 // isFoundBy reports whether a search text matches a peer's labels, group or subscriptions.
-func isFoundBy(p *state.Peer, text string) bool {
+func matchesSearch(p *state.Peer, text string) bool {
 	key, wanted, isPair := cutLabel(text)
 	for label, value := range p.Labels {
 		if containsFold(value, text) || isPair && strings.EqualFold(label, key) && strings.EqualFold(value, wanted) {

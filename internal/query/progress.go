@@ -28,7 +28,7 @@ type Progress struct {
 	// MovedAt is when the Segments of a current rollout last changed.
 	MovedAt time.Time
 	// Rest is a rough estimate of how long the rollout will still take, or 0 without a basis for one.
-	Rest time.Duration
+	Remaining time.Duration
 }
 
 // Current returns the rollout if it has not ended, and otherwise nil.
@@ -57,11 +57,11 @@ func progressOf(v *state.State, group string, now time.Time) Progress {
 	if r == nil {
 		return p
 	}
-	p.Rollout = new(recordOf(v, r, now))
+	p.Rollout = new(rolloutRecordOf(v, r, now))
 	p.MovedAt = lastChange(r, &p.Rollout.Log)
 	if p.Outlook() == model.OutlookWell {
 		running := float64(p.Segments.New+p.Segments.Old) / float64(max(p.Segments.Total(), 1))
-		p.Rest = estimateRest(now.Sub(r.Start()), v.NewShare(r)*running)
+		p.Remaining = estimateRemaining(now.Sub(r.Start()), v.NewVersionShare(r)*running)
 	}
 	return p
 }
@@ -69,7 +69,7 @@ func progressOf(v *state.State, group string, now time.Time) Progress {
 // activeRollout returns a group's current rollout, unless that is parked.
 func activeRollout(v *state.State, group string, now time.Time) *state.Rollout {
 	r := v.CurrentRollout(group)
-	if r != nil && v.WatchedRollouts.Holds(r) && peers.JudgeRollout(v, r, now).Parked {
+	if r != nil && v.WatchedRollouts.Contains(r) && peers.JudgeRollout(v, r, now).Parked {
 		return nil
 	}
 	return r
@@ -87,7 +87,7 @@ func shownRollout(v *state.State, group string, now time.Time) *state.Rollout {
 }
 
 // estimateRest assumes that the rest moves as fast as the part that is done. The first workers say too little.
-func estimateRest(elapsed time.Duration, done float64) time.Duration {
+func estimateRemaining(elapsed time.Duration, done float64) time.Duration {
 	if done < 0.15 || elapsed < 10*time.Second {
 		return 0
 	}

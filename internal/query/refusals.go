@@ -27,12 +27,12 @@ func (rd *Reader) UnlistedRefusals(team model.Team, group string) []*state.Refus
 		return nil
 	}
 	hasJoined := func(r *state.RefusedMessage) bool { return v.Peers.Get(state.Name(r.Group, r.InstanceID)) != nil }
-	return slices.DeleteFunc(within(v, team, group, v.Refusals.Unlisted).First(most), hasJoined)
+	return slices.DeleteFunc(mergeTeamLists(v, team, group, v.Refusals.Unlisted).First(most), hasJoined)
 }
 
 // withUnheard adds sentences to an explanation about the messages that a group's workers have sent in vain. It
 // prefers those of the worker that has left the subscription.
-func withUnheard(summary string, v *state.State, k model.SubscriptionKey) string {
+func withLostMessages(summary string, v *state.State, k model.SubscriptionKey) string {
 	group := k.Group
 	former := cmp.Or(leftBy(v, k), &state.Peer{}).Key()
 	sentences := []string{summary}
@@ -41,7 +41,7 @@ func withUnheard(summary string, v *state.State, k model.SubscriptionKey) string
 			sentences = append(sentences, "In this group, "+r.String()+".")
 		}
 	}
-	if v.Unheard(group) > 0 {
+	if v.CountUnreachableOverBus(group) > 0 {
 		sentences = append(sentences, "The bus is unavailable, so coordsvc cannot hear the workers on it.")
 	}
 	return strings.Join(sentences, " ")

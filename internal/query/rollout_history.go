@@ -47,10 +47,10 @@ func (rd *Reader) Rollouts(group string) ([]RolloutRecord, error) {
 func (rd *Reader) rolloutRecords(v *state.State, group string, now time.Time) (records []RolloutRecord) {
 	for _, t := range []*state.Rollouts{&v.Rollouts, &v.WatchedRollouts} {
 		for r := range t.Of(group) {
-			record := recordOf(v, r, now)
-			if record.Watched && r.End == "" { // its gaps are stored at its end
-				record.Log.Gaps = rd.gaps.of(v, r, now)
-				record.LongestGap = state.Longest(record.Log.Gaps)
+			record := rolloutRecordOf(v, r, now)
+			if record.Watched && r.End == "" {
+				record.Log.Gaps = rd.gaps.get(v, r, now)
+				record.LongestGap = state.LongestGap(record.Log.Gaps)
 			}
 			records = append(records, record)
 		}
@@ -59,8 +59,8 @@ func (rd *Reader) rolloutRecords(v *state.State, group string, now time.Time) (r
 	return records
 }
 
-func recordOf(v *state.State, r *state.Rollout, now time.Time) RolloutRecord {
-	record := RolloutRecord{Rollout: *r, Log: v.LogOf(r), Watched: v.WatchedRollouts.Holds(r)}
+func rolloutRecordOf(v *state.State, r *state.Rollout, now time.Time) RolloutRecord {
+	record := RolloutRecord{Rollout: *r, Log: v.LogOf(r), Watched: v.WatchedRollouts.Contains(r)}
 	if record.Watched {
 		record.Judgement = peers.JudgeRollout(v, r, now)
 	} else {
@@ -81,19 +81,19 @@ func judgePlaced(v *state.State, r *state.Rollout, log *state.RolloutLog, now ti
 	is := func(verdict model.Verdict, outlook model.Outlook, phrase string) model.Judgement {
 		return model.Judgement{Verdict: verdict, Outlook: outlook, Subject: peers.SubjectOf(r), Phrase: phrase}
 	}
-	hasWorkers := v.Peers.AnyNew(r) ||
-		!r.Unlabelled() && slices.Contains(take(v.Peers.Versions(r.Group), sampled), r.Version)
+	hasWorkers := v.Peers.AnyOnNewVersion(r) ||
+		!r.Unlabelled() && slices.Contains(take(v.Peers.Versions(r.Group), maxSampled), r.Version)
 	isRecent := func(crash state.Crash) bool { return now.Sub(crash.EndedAt) < state.SteadyAfter }
 	switch {
-	case v.Placements.AnyMarks(r, failures.Failing):
+	case v.Placements.AnyVersionFailures(r, failures.Failing):
 		return is(model.VerdictFailing, model.OutlookFailing, "is failing")
-	case v.Placements.AnyMarks(r, failures.Pausing):
+	case v.Placements.AnyVersionFailures(r, failures.Pausing):
 		return is(model.VerdictPaused, model.OutlookPaused, "is paused, because runs fail on the new version")
 	case slices.ContainsFunc(log.Crashes, isRecent):
 		return is(model.VerdictProgressing, model.OutlookCrashing, "has had a crash within the last minute")
 	case !hasWorkers:
 		return is(model.VerdictProgressing, model.OutlookUndone, "has no new worker left")
-	case v.Placements.AnyMarks(r, failures.Marked):
+	case v.Placements.AnyVersionFailures(r, failures.Marked):
 		return is(model.VerdictProgressing, model.OutlookErring, "has failed runs, which will be tried again")
 	case notify.HasAlarm(v, r.Group):
 		return is(model.VerdictProgressing, model.OutlookTroubled, "goes on, but the group needs attention")
@@ -123,7 +123,7 @@ type cachedGaps struct {
 	gaps    []state.WorkGap
 }
 
-func (c *gapCache) of(v *state.State, r *state.Rollout, now time.Time) []state.WorkGap {
+func (c *gapCache) get(v *state.State, r *state.Rollout, now time.Time) []state.WorkGap {
 	const largeGroup, keptFor = 2000, 10 * time.Second
 	if v.Tally(r.Group).Total()+v.Peers.CountIn(r.Group) < largeGroup {
 		return peers.Gaps(v, r.Group, r.BeganAt, now)

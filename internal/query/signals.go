@@ -41,7 +41,7 @@ func (w wakeup) wait(ctx context.Context) {
 	select {
 	case <-ctx.Done():
 	case <-w.fired:
-		_ = w.pace.Wait(ctx) // a request that ends meanwhile answers at once
+		_ = w.pace.Wait(ctx) // if ctx ends meanwhile, respond at once
 	}
 }
 
@@ -133,8 +133,8 @@ func awaitChange(ctx context.Context, changed wakeup) {
 func (rd *Reader) Wake(d *state.Draft) {
 	s := &rd.signals
 	s.takeovers.fire(d.TakeoverGroups()...)
-	rd.owners.noteChanges(d)
-	s.owners.fire(d.Rerouted()...)
+	rd.owners.recordChanges(d)
+	s.owners.fire(d.ChangedOwnerMaps()...)
 	s.elections.fire(d.WrittenElections()...)
 	for _, e := range d.Emitted() {
 		s.events.fire(e.Group)

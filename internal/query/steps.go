@@ -22,7 +22,7 @@ func (rd *Reader) steps(v *state.State, group string, now time.Time) (list model
 		case step == nil:
 		case step.DueAt.Before(now) && health.Lateness(v, now, x) > 0:
 			late = append(late, x.Subscription)
-		case step.Errors > 1 && x.Pause == nil: // with single errors, the rows would keep jumping
+		case step.Errors > 1 && x.Pause == nil: // ignore single errors, or the rows would keep changing places
 			erring = append(erring, x.Subscription)
 		default:
 			others = append(others, x.Subscription)

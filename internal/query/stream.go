@@ -24,13 +24,13 @@ func eventsAfter(v *state.State, after Position) iter.Seq2[Position, *state.Even
 }
 
 // entry decodes a stored event for readers.
-func entry(at Position, e *state.Event) JournalEntry {
+func decodedEntry(at Position, e *state.Event) JournalEntry {
 	return JournalEntry{Position: at, Raw: e.JSON, Event: e.Decode()}
 }
 
 // undecoded is like entry, but sets only the fields that filters need. That avoids parsing JSON, which every
 // open stream would repeat.
-func undecoded(at Position, e *state.Event) JournalEntry {
+func undecodedEntry(at Position, e *state.Event) JournalEntry {
 	return JournalEntry{Position: at, Raw: e.JSON, Event: model.Event{
 		Type: e.Type, Data: model.EventData{Group: e.Group, InstanceID: e.InstanceID},
 	}}
@@ -72,7 +72,7 @@ func (rd *Reader) After(
 			if at != last && !filter.Matches(e.Type, e.Group, e.InstanceID) {
 				continue
 			}
-			entries = append(entries, undecoded(at, e))
+			entries = append(entries, undecodedEntry(at, e))
 			if len(entries) == limit {
 				break
 			}
@@ -107,12 +107,12 @@ func (q *EventQuery) namedGroups() []string {
 // first from which none is missing. If the position is not of this journal, it begins with the oldest event.
 func (rd *Reader) AcrossGap(pos Position) iter.Seq[JournalEntry] {
 	v := rd.view()
-	if !v.CutSince(pos.Revision) {
+	if !v.TrimmedSince(pos.Revision) {
 		pos = Position{}
 	}
 	return func(yield func(JournalEntry) bool) {
 		for at, e := range eventsAfter(v, pos) {
-			if !yield(undecoded(at, e)) || !v.CutSince(at.Revision) {
+			if !yield(undecodedEntry(at, e)) || !v.TrimmedSince(at.Revision) {
 				return
 			}
 		}

@@ -51,8 +51,8 @@ func (rd *Reader) Subscription(k model.SubscriptionKey) (Subscription, error) {
 func (rd *Reader) describeSubscription(v *state.State, k model.SubscriptionKey) Subscription {
 	sub := Subscription{Group: k.Group, Name: k.Subscription, Status: health.Of(v, rd.now(), k)}
 	name := state.Name(k.Group, k.Subscription)
-	sub.ServedBy, sub.Serving = named(v.Peers.Serving(k.Group, k.Subscription))
-	sub.OtherBy, sub.Other = named(v.Peers.FormerlyServing(k.Group, k.Subscription))
+	sub.ServedBy, sub.Serving = firstIDs(v.Peers.Serving(k.Group, k.Subscription))
+	sub.OtherBy, sub.Other = firstIDs(v.Peers.FormerlyServing(k.Group, k.Subscription))
 	if x := v.Placements.Get(name); x != nil && !x.Retired {
 		sub.Placement = new(rd.DescribePlacement(v, x))
 	}

@@ -80,7 +80,7 @@ type Summary struct {
 	Leader                  Leader
 	Parts                   []model.PartHealth
 	// ServiceAlarms are those about coordsvc itself.
-	ServiceAlarms []health.Trouble
+	ServiceAlarms []health.Problem
 	// ReachesNobody is true while every webhook for people that covers all groups is broken.
 	ReachesNobody bool
 	// Replicas are the registered replicas, including this one. It is empty if the store allows only one.
@@ -112,7 +112,7 @@ func (rd *Reader) Groups(q GroupQuery) (model.List[GroupSummary], error) {
 		kind: "g", of: v.Groups(),
 		show: func(group string) GroupSummary { return rd.groupSummary(v, group) },
 	}
-	if q.Group != "" || q.Team.Bound() {
+	if q.Group != "" || q.Team.Restricted() {
 		list.matches = func(group string) bool { return (q.Group == "" || group == q.Group) && q.Team.Has(group) }
 	}
 	return list.page(q.Page)
@@ -124,7 +124,7 @@ const troubledGroups = 20
 
 // Glance is like Summary, but lists a bounded number of groups: the first MaxGroups, the given one, and some with
 // problems.
-func (rd *Reader) Glance(group string) Summary {
+func (rd *Reader) BoundedSummary(group string) Summary {
 	v := rd.view()
 	groups := slices.Concat(take(groupNames(v), MaxGroups+1), []string{group},
 		rd.history.worstGroups(), take(v.StaleGroups.InMassStaleness(), troubledGroups))
@@ -139,7 +139,7 @@ func (rd *Reader) Glance(group string) Summary {
 // SummaryOf is a Summary for a team. If that is bound, it has no replicas and no reasons, because those name addresses.
 // Its GroupSummary then has only the sums of peers, orphans and claims.
 func (rd *Reader) SummaryOf(team model.Team) Summary {
-	if !team.Bound() {
+	if !team.Restricted() {
 		return rd.Summary()
 	}
 	v := rd.view()
@@ -176,7 +176,7 @@ func (rd *Reader) summary(v *state.State, team model.Team, groups []string) Summ
 		Now: now, GraceUntil: rd.monitor.GraceUntil(now), CrashDetectionSuspended: rd.monitor.IsBusDown(),
 		Leader: rd.replica.Leader(), Parts: rd.replica.Health(), Replicas: rd.replica.Replicas(), GroupSummary: all,
 		TotalGroups: v.Groups().Len, TotalPeers: v.Peers.Len(),
-		ServiceAlarms: health.OfService(v, now, team), ReachesNobody: !team.Bound() && notify.ReachesNobody(v),
+		ServiceAlarms: health.OfService(v, now, team), ReachesNobody: !team.Restricted() && notify.AlarmsReachNobody(v),
 	}
 	for _, group := range groups {
 		sum.Groups = append(sum.Groups, rd.groupSummary(v, group))
@@ -190,13 +190,17 @@ func (rd *Reader) groupSummary(v *state.State, group string) GroupSummary {
 		Stuck: v.Peers.Stuck(group), Flapping: v.Peers.Flapping(group), OpenOrphans: v.Peers.Orphaned(group),
 		OpenClaims: v.Claims.ActiveIn(group), Conflicts: v.Conflicts.CountIn(group),
 		EndUncertain:     v.Peers.EndUncertain(group),
-		HeartbeatTimeout: rd.rules.Timeout(group), Shared: rd.rules.Shared(group),
-		Subscriptions: countsOf(v.DeclaredTally(group)), Stalled: v.Stalls.CountIn(group), CanLose: canLose(v, group),
-		PlacesUsed: v.Placements.Owned(group), PlacesOffered: v.Peers.Places(group),
+		HeartbeatTimeout: rd.rules.Timeout(group),
+		Shared:           rd.rules.Shared(group),
+		Subscriptions:    countsOf(v.DeclaredTally(group)),
+		Stalled:          v.Stalls.CountIn(group),
+		CanLose:          losableWorkers(v, group),
+		PlacesUsed:       v.Placements.Owned(group),
+		PlacesOffered:    v.Peers.TotalCapacity(group),
 	}
 	g.BadRuns, g.Steps = rd.monitor.Results(group)
 	g.InCrashLoops = v.Crashes.Loops(group).Len
-	if g.InCrashLoops == 0 && v.Crashes.Of(group, state.AnyWork).Loops() {
+	if g.InCrashLoops == 0 && v.Crashes.Of(group, state.AnyWork).IsLoop() {
 		g.InCrashLoops = 1
 	}
 	g.UsesClaims = v.UsesClaims(group)

@@ -11,11 +11,11 @@ import (
 
 // selectedGroups returns the groups whose lists a query must join. "" stands for all, as in the indexes.
 func selectedGroups(v *state.State, team model.Team, group string) []string {
-	if group != "" || !team.Bound() {
+	if group != "" || !team.Restricted() {
 		return []string{group}
 	}
 	groups := slices.Clone(team.Groups)
-	if len(team.Patterns) > 0 { // each listed record counts towards one of these
+	if len(team.Patterns) > 0 { // every record that a list can show counts towards one of these resources
 		for _, resource := range []model.Resource{model.ResourceMemory, model.ResourceEvents, model.ResourceEpisodes} {
 			for name := range v.Usage.Ranked(resource) {
 				if team.Has(name) {
@@ -28,9 +28,14 @@ func selectedGroups(v *state.State, team model.Team, group string) []string {
 	return slices.Compact(groups)
 }
 
-// within joins the lists of the selected groups. A filter would cost as much as all teams' records, and could put
-// another team's name into a cursor.
-func within[R any](v *state.State, team model.Team, group string, list func(group string) state.List[R]) state.List[R] {
+// mergeTeamLists merges the lists of the selected groups. Filtering one list of all groups would cost as much as all
+// teams' records, and could leak another team's name in a cursor.
+func mergeTeamLists[R any](
+	v *state.State,
+	team model.Team,
+	group string,
+	list func(group string) state.List[R],
+) state.List[R] {
 	var lists []state.List[R]
 	for _, name := range selectedGroups(v, team, group) {
 		lists = append(lists, list(name))

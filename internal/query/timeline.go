@@ -69,7 +69,7 @@ func (rd *Reader) Timeline(k model.SubscriptionKey, period Period) Timeline {
 }
 
 // bounded fills in the ends that a period lacks.
-func (p Period) bounded(now time.Time) Period {
+func (p Period) withDefaults(now time.Time) Period {
 	end := model.Earlier(cmp.Or(p.To, now), now)
 	return Period{cmp.Or(p.From, end.Add(-lookBack)), end}
 }
@@ -90,7 +90,7 @@ type downtime struct {
 }
 
 func (d *downtime) add(run *state.Run, in Period) {
-	if run.ReadyAt.IsZero() || !run.ReadyAt.Before(d.resumed) { // it never ran, or a correction repeats it
+	if run.ReadyAt.IsZero() || !run.ReadyAt.Before(d.resumed) {
 		return
 	}
 	if run.LeavesGap() {
@@ -110,7 +110,7 @@ func downtimeOf(v *state.State, x *state.Placement, in Period, now time.Time) do
 	case x.Last == "" && !x.DownSince.IsZero():
 		d.total = in.overlap(x.DownSince, now)
 	}
-	if s := v.Stalls.On(x.Group, x.Owner.ID, x.Subscription); s != nil {
+	if s := v.Stalls.OnPeer(x.Group, x.Owner.ID, x.Subscription); s != nil {
 		d.total += in.overlap(s.Since, now)
 	}
 	return d
@@ -171,7 +171,7 @@ func drawTimeline(v *state.State, placements []*state.Placement, period Period, 
 			first = model.Earlier(first, spans[0].From)
 		}
 	}
-	end := period.bounded(now).To
+	end := period.withDefaults(now).To
 	length := windowFor(end.Sub(first))
 	if !period.From.IsZero() {
 		length = max(end.Sub(period.From).Round(time.Second), time.Second)
@@ -235,15 +235,15 @@ func spansOf(v *state.State, x *state.Placement, now time.Time) (spans []Span) {
 		}
 		endIdle(run.ReadyAt)
 		spans = append(spans, Span{Kind: SpanRun, From: run.ReadyAt, To: cmp.Or(run.EndedAt, now), Run: run})
-		idle = Span{Kind: idleAfter(&run), From: run.EndedAt, Run: run}
+		idle = Span{Kind: spanKindAfter(&run), From: run.EndedAt, Run: run}
 	}
 	if x.Pause != nil && idle.From.IsZero() && !x.Owned() {
 		idle.From = x.Pause.Since
 	}
-	if x.Pause != nil || !x.DownSince.IsZero() { // otherwise a peer that chooses its own work may serve it
+	if x.Pause != nil || !x.DownSince.IsZero() { // otherwise a watched worker may be running it
 		endIdle(now)
 	}
-	if s := v.Stalls.On(x.Group, x.Owner.ID, x.Subscription); s != nil {
+	if s := v.Stalls.OnPeer(x.Group, x.Owner.ID, x.Subscription); s != nil {
 		spans = append(spans, Span{Kind: SpanStalled, From: s.Since, To: now, Run: x.CurrentRun()})
 	}
 	return spans
@@ -289,7 +289,7 @@ func afterUnreadyRun(idle Span, run *state.Run, endIdle func(time.Time)) Span {
 	return idle
 }
 
-func idleAfter(run *state.Run) SpanKind {
+func spanKindAfter(run *state.Run) SpanKind {
 	switch {
 	case run.LeavesGap():
 		return SpanGap

@@ -43,9 +43,9 @@ func (rd *Reader) JudgeRollout(group, version string) (RolloutReport, error) {
 		return RolloutReport{}, err
 	}
 	now := rd.now()
-	report := rd.judge(v, group, version, now)
+	report := rd.baseReport(v, group, version, now)
 	if report.Watched {
-		report.LongestGap = state.Longest(peers.Gaps(v, group, report.began(now), now))
+		report.LongestGap = state.LongestGap(peers.Gaps(v, group, report.began(now), now))
 	}
 	for _, x := range v.Placements.All(group) {
 		report.LongestGap = max(report.LongestGap, longestGap(v, x, report.began(now), now))
@@ -54,7 +54,7 @@ func (rd *Reader) JudgeRollout(group, version string) (RolloutReport, error) {
 	for _, r := range []*state.Rollout{v.Rollouts.Newest(group), v.WatchedRollouts.Newest(group)} {
 		if r != nil && r.Version == report.judged().Name {
 			report.Number = max(report.Number, r.Number)
-			report.LongestGap = max(report.LongestGap, r.LongestGap) // its first workers may have been replaced since
+			report.LongestGap = max(report.LongestGap, r.LongestGap)
 			report.Uncertain = r.Uncertain
 		}
 	}
@@ -97,7 +97,7 @@ func badRunsByVersion(v *state.State, group string, since time.Time) map[string]
 }
 
 // judge returns a report without the figures from the history of runs, which take most of the time.
-func (rd *Reader) judge(v *state.State, group, version string, now time.Time) RolloutReport {
+func (rd *Reader) baseReport(v *state.State, group, version string, now time.Time) RolloutReport {
 	report := RolloutReport{
 		Versions: versionReports(v, group, version, now), Counts: countsOf(v.Tally(group)),
 		Watched: isWatched(v, group), Now: now,
@@ -110,8 +110,8 @@ func (rd *Reader) judge(v *state.State, group, version string, now time.Time) Ro
 	}
 	switch {
 	case report.Watched:
-		report.Judgement = peers.JudgeVersion(v, group, judged.Name, now, rd.heardBefore(now))
-		report.WaitingFor = peers.WhyNotComplete(v, group, judged.Name, rd.heardBefore(now))
+		report.Judgement = peers.JudgeVersion(v, group, judged.Name, now, rd.lastHeardFunc(now))
+		report.WaitingFor = peers.WhyNotComplete(v, group, judged.Name, rd.lastHeardFunc(now))
 	case len(judged.Failing) > 0:
 		report.Verdict = model.VerdictFailing
 	case report.hasReplacedAll(v, group) && isSettled(v, group, judged, now):
@@ -152,8 +152,8 @@ func (r *RolloutReport) hasReplacedAll(v *state.State, group string) bool {
 func isSettled(v *state.State, group string, judged *VersionReport, now time.Time) bool {
 	newest := cmp.Or(v.Rollouts.Newest(group), &state.Rollout{})
 	for _, x := range v.Placements.All(group) {
-		marked := x.Marks != nil && x.Marks.Version == judged.Name
-		works := x.AtWork() && x.Preparation == nil && !x.Failing() && !marked &&
+		marked := x.VersionFailures != nil && x.VersionFailures.Version == judged.Name
+		works := x.IsWorking() && x.Preparation == nil && !x.Failing() && !marked &&
 			!now.Before(placement.WorkedAt(v, x))
 		downBefore := !x.Owned() && x.Unserved && x.Streak == 0 && x.DownSince.Before(judged.Began)
 		if !works && !downBefore && !placement.IsExcused(v, x, newest) {

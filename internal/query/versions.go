@@ -56,7 +56,7 @@ func versionReports(v *state.State, group, judged string, now time.Time) []Versi
 	var lastStart time.Time
 	for _, r := range byName {
 		lastStart = model.Later(lastStart, r.LastStart)
-		for _, loop := range v.Crashes.LoopsOn(group, r.Name).First(maxNamed) {
+		for _, loop := range v.Crashes.LoopsOnVersion(group, r.Name).First(maxNamed) {
 			if watched {
 				r.Failing = append(r.Failing, loop.Subscription)
 			}
@@ -68,7 +68,7 @@ func versionReports(v *state.State, group, judged string, now time.Time) []Versi
 			return 2
 		case r.open:
 			return 1
-		case !r.crashedAt.IsZero() && !r.crashedAt.Before(lastStart): // it has crashed, and is not undone yet
+		case !r.crashedAt.IsZero() && !r.crashedAt.Before(lastStart):
 			return 1
 		}
 		return 0
@@ -108,7 +108,7 @@ func tallyVersions(v *state.State, group string, watched bool, now time.Time) ma
 		}
 	}
 	for _, r := range byName {
-		r.reachBack()
+		r.extendBeganByEnded()
 	}
 	return byName
 }
@@ -117,7 +117,7 @@ func (r *VersionReport) addWorker(v *state.State, p *state.Peer, choosesItsWork 
 	r.addStart(p)
 	r.Workers++
 	subs, _ := v.Placements.ListSize(p.Group, p.ID)
-	open := p.Open()
+	open := p.IsAvailable()
 	if choosesItsWork {
 		subs = len(p.Reported)
 		open = !p.Gone() && !p.Cordoned()
@@ -133,13 +133,13 @@ func (r *VersionReport) addWorker(v *state.State, p *state.Peer, choosesItsWork 
 }
 
 func (r *VersionReport) addStart(p *state.Peer) {
-	r.Began = model.Earlier(cmp.Or(r.Began, p.Start()), p.Start())
-	r.LastStart = model.Later(r.LastStart, p.Start())
+	r.Began = model.Earlier(cmp.Or(r.Began, p.ProcessStart()), p.ProcessStart())
+	r.LastStart = model.Later(r.LastStart, p.ProcessStart())
 }
 
 // reachBack moves Began through the ended workers whose lifetimes overlap. Otherwise a version would look new once its
 // oldest worker is replaced. A group with placed work has the record of its rollout instead.
-func (r *VersionReport) reachBack() {
+func (r *VersionReport) extendBeganByEnded() {
 	slices.SortFunc(r.ended, func(a, b *state.Peer) int { return b.Since.Compare(a.Since) })
 	for _, p := range r.ended {
 		if !r.Began.IsZero() && !p.Since.Before(r.Began) {

@@ -23,7 +23,10 @@ func isWatched(v *state.State, group string) bool {
 	}
 	// A sidecar without work does not change the kind of a group whose placed workers are all down.
 	return v.Fleets.Get(group) == nil ||
-		slices.ContainsFunc(healthyIn(v, group).First(sampled), func(p *state.Peer) bool { return len(p.Serves) > 0 })
+		slices.ContainsFunc(
+			healthyIn(v, group).First(maxSampled),
+			func(p *state.Peer) bool { return len(p.Serves) > 0 },
+		)
 }
 
 func healthyIn(v *state.State, group string) state.List[*state.Peer] {
@@ -82,7 +85,7 @@ func (rd *Reader) AnyPlacements(group string, p model.Page) (model.List[Placemen
 		return model.SubscriptionKey{Group: group, Subscription: x.Subscription}
 	})
 	list := listing[model.SubscriptionKey, Placement]{
-		kind: "g", of: state.Union(declared.Ranked("0"), v.Undeclared(group).Ranked("1")),
+		kind: "g", of: state.Union(declared.WithRank("0"), v.Undeclared(group).WithRank("1")),
 		show: func(k model.SubscriptionKey) Placement { return rd.describeAny(v, rd.now(), k) },
 	}
 	return list.page(p)

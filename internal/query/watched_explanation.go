@@ -12,7 +12,7 @@ import (
 )
 
 // choosesNoOwner reports whether a subscription, or its group if it has no name, is left to the peers.
-func choosesNoOwner(v *state.State, k model.SubscriptionKey) bool {
+func isLeftToWorkers(v *state.State, k model.SubscriptionKey) bool {
 	if x := v.Placements.Get(state.Name(k.Group, k.Subscription)); x != nil {
 		return isWatched(v, k.Group) && !isPlaced(v, x) && x.Pause == nil
 	}
@@ -44,7 +44,7 @@ func explainWatched(d *state.Draft, k model.SubscriptionKey) Explanation {
 }
 
 func watchedSummary(v *state.State, k model.SubscriptionKey, status *health.Status) string {
-	ids, _ := named(v.Peers.Serving(k.Group, k.Subscription))
+	ids, _ := firstIDs(v.Peers.Serving(k.Group, k.Subscription))
 	former := leftBy(v, k)
 	switch {
 	case len(ids) > 0 && status.Cause != "":
@@ -74,7 +74,7 @@ func crashSummary(v *state.State, k model.SubscriptionKey) string {
 
 func watchedSteps(d *state.Draft, k model.SubscriptionKey, status *health.Status) (next []Step) {
 	v := &d.State
-	needed := v.Wanted(k.Group, k.Subscription) || isUndeclared(v, k) // a dismissed one is not
+	needed := v.Wanted(k.Group, k.Subscription) || isUndeclared(v, k) // a dismissed subscription is not needed
 	if !needed || v.Peers.Served(k.Group, k.Subscription, "") {
 		return nil
 	}
@@ -86,7 +86,7 @@ func watchedSteps(d *state.Draft, k model.SubscriptionKey, status *health.Status
 		next = append(next, Step{What: "An alarm is raised.", At: model.Later(due, d.QuietUntil)})
 	}
 	if former := v.Peers.OrphanOwner(k.Group, k.Subscription); former != nil {
-		if at := peers.DismissalOf(d, former.RefTo(former.Episode.Find(k.Subscription))); !at.IsZero() {
+		if at := peers.DismissalTime(d, former.RefTo(former.Episode.Find(k.Subscription))); !at.IsZero() {
 			next = append(next, Step{What: "It is dismissed, because the workload has dismiss_after.", At: at})
 		}
 	}

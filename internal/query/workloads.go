@@ -61,7 +61,7 @@ type Placement struct {
 	Member *state.Member
 	// Checkpoint may be nil.
 	Checkpoint *state.Checkpoint
-	Formers    []*state.Former
+	Formers    []*state.FormerCheckpoint
 	// Step is nil unless the handler is one. Late is 0 while it is on time.
 	Step *state.Step
 	Late time.Duration
@@ -94,7 +94,7 @@ func (rd *Reader) DescribePlacement(v *state.State, x *state.Placement) Placemen
 	p.Step = v.StepOf(x, rd.now())
 	p.Late = health.Lateness(v, rd.now(), x)
 	rd.addPeers(v, &p)
-	if p.Step != nil && p.Lag != nil && !p.Lag.HasPosition { // its worker only counts its signs of progress
+	if p.Step != nil && p.Lag != nil && !p.Lag.HasPosition {
 		p.Lag = nil
 	}
 	return p
@@ -102,11 +102,11 @@ func (rd *Reader) DescribePlacement(v *state.State, x *state.Placement) Placemen
 
 // addPeers sets what the peers tell of a subscription.
 func (rd *Reader) addPeers(v *state.State, p *Placement) {
-	p.ServedBy, _ = named(v.Peers.Serving(p.Group, p.Subscription))
+	p.ServedBy, _ = firstIDs(v.Peers.Serving(p.Group, p.Subscription))
 	for _, id := range append([]string{p.Owner.ID}, p.ServedBy...) {
 		lag, known := rd.monitor.Lags.Of(model.PeerKey{Group: p.Group, InstanceID: id}, p.Subscription)
 		if known && (p.Lag == nil || lag.BehindSeconds > p.Lag.BehindSeconds) {
-			p.Lag = new(lagIn(v, &lag))
+			p.Lag = new(describeLag(v, &lag))
 		}
 	}
 	if p.Placed || len(p.ServedBy) > 0 {
@@ -194,7 +194,7 @@ func (rd *Reader) allWithLogs(v *state.State, stored []state.Run) (runs []Run) {
 func runsOf(v *state.State, k model.SubscriptionKey) []state.Run {
 	runs := v.Runs.Of(k.Group, k.Subscription)
 	x := v.Placements.Get(state.Name(k.Group, k.Subscription))
-	if !x.Owned() || x.Run.End.Bad() { // a bad run is in the history before its owner has stopped
+	if !x.Owned() || x.Run.End.Bad() { // a failed run is added to the history before its owner has stopped
 		return runs
 	}
 	open := x.CurrentRun()

@@ -33,11 +33,11 @@ func kindSpread(t *testing.T, ranges map[string]string, before, more int) (sprea
 	for i := range before + more {
 		c.join(fmt.Sprint("w", i), slices.Sorted(maps.Values(ranges))...)
 		if i+1 == before {
-			c.wait(choice.CalmAfter) // many names take several entries
+			c.wait(choice.SettleTime) // many names take several entries
 			c.settle()
 		}
 	}
-	c.wait(choice.CalmAfter)
+	c.wait(choice.SettleTime)
 	c.settle()
 	for kind := range ranges {
 		var loads []int
@@ -82,7 +82,7 @@ func TestPlace_MovesASubscriptionToMakeRoom(t *testing.T) {
 	c.wait(gatherFor)
 	c.settle()
 	assert.Equal(t, 6, c.draft.Placements.CountIn(model.DefaultGroup, state.Served))
-	c.wait(choice.CalmAfter)
+	c.wait(choice.SettleTime)
 	assert.Zero(t, c.draft.Placements.InTransition(model.DefaultGroup), "balancing does not undo it")
 }
 
@@ -135,9 +135,9 @@ func TestPlace_BalancingMovesTheWeightNearestToHalfOfTheGap(t *testing.T) {
 		crew := newCrew(t)
 		crew.join("a", "s{1..6}")
 		crew.join("b", "s{1..6}")
-		crew.wait(choice.CalmAfter)
+		crew.wait(choice.SettleTime)
 		crew.settle()
-		crew.wait(failures.MinProof)
+		crew.wait(failures.MinHealthyRun)
 		crew.weigh(map[string]int{"s1": c.s1, "s3": c.s3, "s5": c.s5})
 		crew.settle()
 		assert.Equal(t, c.kept, crew.list("a"), name)
@@ -177,7 +177,7 @@ func TestMakeRoom_GivesOnlyALoneMarkedSubscriptionAPlaceOnTheOldVersion(t *testi
 		c.wait(gatherFor)
 		c.settle()
 		join(tc.version, "new")
-		c.wait(2 * choice.BetweenSteps)
+		c.wait(2 * choice.MaxRolloutPause)
 		c.finish("a")
 		c.settle()
 		failing, healthy := c.list("new")[:tc.broken], c.list("old")

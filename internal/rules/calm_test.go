@@ -87,7 +87,7 @@ func TestBalance_ARunOfTenMinutesIsNoSetback(t *testing.T) {
 	for _, off := range []time.Duration{-1, 0} {
 		c := loaded(t)
 		c.joinAs("v1", "b", "s{1..40}")
-		c.wait(choice.CalmAfter)
+		c.wait(choice.SettleTime)
 		c.settle()
 		c.wait(10*time.Minute + off)
 		c.fail("b", c.list("b")[0])

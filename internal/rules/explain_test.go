@@ -89,7 +89,7 @@ func TestExplainBalance_SaysWhyItWaitsAndUntilWhen(t *testing.T) {
 		"Balancing waits, because the least loaded worker cannot get work yet.",
 		"a: ", "b: has just started [30s]", "Balancing looks again. [30s]",
 	}, c.explained(""))
-	c.wait(choice.CalmAfter)
+	c.wait(choice.SettleTime)
 	assert.Equal(t, "Balancing waits, because a tenth of the subscriptions are starting or stopping.", c.explained("")[0])
 	c.settle()
 	assert.Equal(t, "It is serving on b. Balancing moved it there.", c.explained(c.list("b")[0])[0])

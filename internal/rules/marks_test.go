@@ -19,10 +19,12 @@ func (c *crew) unready(id string) bool { return choice.VersionFailing(&c.draft.S
 
 func (c *crew) rollout() *state.Rollout { return c.draft.Rollouts.Current(model.DefaultGroup) }
 
-func (c *crew) failing() bool { return c.draft.Placements.AnyMarks(c.rollout(), failures.Failing) }
+func (c *crew) failing() bool {
+	return c.draft.Placements.AnyVersionFailures(c.rollout(), failures.Failing)
+}
 
 func (c *crew) marks(sub string) int {
-	if m := c.record(sub).Marks; m != nil {
+	if m := c.record(sub).VersionFailures; m != nil {
 		return len(m.At)
 	}
 	return 0
@@ -31,7 +33,7 @@ func (c *crew) marks(sub string) int {
 // prove lets the run of s last until it has proved itself.
 func (c *crew) prove() {
 	owner := c.record("s").Owner.ID
-	c.wait(failures.MinProof)
+	c.wait(failures.MinHealthyRun)
 	c.obey(owner)
 	require.Zero(c.t, c.record("s").Streak)
 }
@@ -208,7 +210,7 @@ func TestPlace_AVersionFailsUntilItIsCleared(t *testing.T) {
 		"a repair": func(c *crew) {
 			c.wait(20 * time.Second)
 			c.settle()
-			c.wait(failures.MinProof - 1)
+			c.wait(failures.MinHealthyRun - 1)
 			c.obey("new")
 			require.True(t, c.failing())
 			c.wait(1)
@@ -271,7 +273,7 @@ func TestJudgeVersion_ANewConfigIsNoMarkUntilItHasRun(t *testing.T) {
 	t.Parallel()
 	c := canary(t)
 	c.send("old", func(hb *model.Heartbeat) { hb.CanServe = []string{"u"} })
-	c.wait(failures.MinProof) // the run with the old config shows nothing about the new one
+	c.wait(failures.MinHealthyRun) // the run with the old config shows nothing about the new one
 	c.put("s", "2")
 	c.settle()
 	c.failAndRetry()
@@ -370,7 +372,7 @@ func TestUpdateRolloutAlarm_IsOpenWhileTheVerdictIsFailing(t *testing.T) {
 		"cleared": func(c *crew) {
 			c.wait(time.Minute)
 			c.settle()
-			c.wait(c.record("s").Marks.Proof)
+			c.wait(c.record("s").VersionFailures.Proof)
 			c.obey("new")
 		},
 	} {

@@ -174,12 +174,12 @@ func TestRelax_ARemovalMovesNoOtherMemberUnlessTheLoadsAreFarApart(t *testing.T)
 	c := newCrew(t)
 	c.join("a", "t-{..}")
 	c.join("b", "t-{..}")
-	c.wait(choice.CalmAfter)
+	c.wait(choice.SettleTime)
 	for i := range 8 {
 		c.put("t-"+strconv.Itoa(i), "")
 	}
 	c.obey("a", "b")
-	c.wait(failures.MinProof)
+	c.wait(failures.MinHealthyRun)
 	for i, sub := range c.list("b") {
 		c.drop(sub)
 		c.obey("b")

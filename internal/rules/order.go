@@ -13,7 +13,7 @@ import (
 
 // ChangesNothing reports whether a heartbeat needs no write. The coordinator then answers it from memory.
 func (r *Rules) ChangesNothing(s *state.State, now time.Time, p *state.Peer, hb *model.Heartbeat) bool {
-	return peers.Unchanged(p, hb) && !r.Peers().LearnsTimeout(p, hb) &&
+	return peers.Unchanged(p, hb) && !r.Peers().TimeoutNeedsUpdate(p, hb) &&
 		r.Placement().OfferUnchanged(s, now, p, hb) &&
 		s.Refusals.Of(hb.Key(), model.MessageHeartbeat) == nil
 }
@@ -52,7 +52,7 @@ func (r *Rules) Reconcile(d *state.Draft) {
 		peers.ExpireDirectives,
 		r.Peers().AnnounceConflicts,
 		r.Peers().EndSteadyStreaks,
-		r.Peers().FollowRollouts,
+		r.Peers().UpdateRollouts,
 		peers.RaiseDueAlarms,
 		placement.AnnounceCheckpointAlarms,
 		notify.AnnounceBrokenWebhooks,

@@ -101,7 +101,7 @@ func TestPlace_SearchesImmovableSubscriptionsOnce(t *testing.T) {
 		c.beating[fmt.Sprint("w", i)] = nil
 	}
 	settle()
-	c.wait(choice.CalmAfter - 1)
+	c.wait(choice.SettleTime - 1)
 	balancing := cost(func() { c.wait(1) })
 	require.Greater(t, c.draft.Placements.InTransition(model.DefaultGroup), 50)
 	assert.Less(t, joining, 80_000.0, "a search for each worker needs 225,000")

@@ -20,7 +20,7 @@ const alertAfter = 30 * time.Second
 func (w *world) alarms() (lines []string) {
 	for _, e := range w.emitted {
 		if model.MatchEventType("subscription.*", e.Type) {
-			lines = append(lines, fmt.Sprint(e.Type, " ", e.Data.InstanceID, " ", e.Data.About()))
+			lines = append(lines, fmt.Sprint(e.Type, " ", e.Data.InstanceID, " ", e.Data.SubscriptionNames()))
 		}
 	}
 	return lines
@@ -81,7 +81,7 @@ func TestDismissalOf_NamesThatNeverReturnLeaveNothing(t *testing.T) {
 	c.status(10*time.Minute, "pod-0")
 	assert.False(t, health.OrphansPileUp(&c.draft.State, model.DefaultGroup), "all workers are down")
 	c.beats(10*time.Minute, "new", 0)
-	assert.Contains(t, health.OfGroup(&c.draft.State, c.now, model.DefaultGroup).Troubles[0].Cause, "dismiss_after")
+	assert.Contains(t, health.OfGroup(&c.draft.State, c.now, model.DefaultGroup).Problems[0].Cause, "dismiss_after")
 	c.declare(func(w *model.Workload) { w.DismissAfter = time.Minute })
 	c.leaves(10*time.Minute, "new", 0)
 	c.status(48*time.Hour, "new")
@@ -171,7 +171,7 @@ func TestStallLingers(t *testing.T) {
 		"another position":             {still, at(8, 60), true, false},
 		"caught up":                    {still, at(7, 0), true, false},
 	} {
-		assert.Equal(t, c.want, peers.StallLingers(c.stall, c.work, c.young), name)
+		assert.Equal(t, c.want, peers.EarlierStallLasts(c.stall, c.work, c.young), name)
 	}
 }
 

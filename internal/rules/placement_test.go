@@ -350,10 +350,10 @@ func TestPlace_BalancesAsEvenlyAsCanServeAllows(t *testing.T) {
 			c.wait(gatherFor)
 			c.obey(id)
 		}
-		c.wait(choice.CalmAfter)
+		c.wait(choice.SettleTime)
 		for range 20 {
 			c.obey(ids...)
-			c.wait(failures.MinProof / 2)
+			c.wait(failures.MinHealthyRun / 2)
 		}
 		for _, x := range c.draft.Placements.All() {
 			for _, id := range ids {

@@ -143,7 +143,7 @@ func TestPlace_TheLastCrashOfAnOutageCausesNoRest(t *testing.T) {
 	c.joinAs("", "b", "other") // so its suspect waits for the run on "a"
 	for range names {
 		c.obey("a")
-		c.wait(failures.MinProof)
+		c.wait(failures.MinHealthyRun)
 	}
 	assert.Equal(t, names, c.list("a"))
 }
@@ -156,7 +156,7 @@ func TestCheckProof_AllSuspectsRunOnceALoneOneHasProvedHealthy(t *testing.T) {
 	c.send("a", func(hb *model.Heartbeat) { hb.CanServe = names })
 	c.crashes(20)
 	c.obey("a")
-	c.wait(failures.MinProof - 1)
+	c.wait(failures.MinHealthyRun - 1)
 	c.obey("a")
 	require.Len(t, c.list("a"), 1)
 	c.wait(1)
@@ -176,7 +176,7 @@ func TestCrash_PoisonsNextTryDoesNotLengthenTheProofOfItsNeighbour(t *testing.T)
 	c.crashes(1)
 	require.Equal(t, 1, c.record("neighbour").Streak)
 	c.obey("a")
-	c.wait(failures.MinProof)
+	c.wait(failures.MinHealthyRun)
 	c.obey("a")
 	assert.Zero(t, c.record("neighbour").Streak)
 }
@@ -204,5 +204,5 @@ func TestAcquitAfterTrials_ContinuesInTheNextEntryAndKeepsTheProofOfABystander(t
 	for _, sub := range names {
 		require.Zero(t, c.record(sub).Blame(), sub)
 	}
-	assert.Equal(t, failures.MinProof, c.record("bystander").Proof())
+	assert.Equal(t, failures.MinHealthyRun, c.record("bystander").TimeToProveHealthy())
 }

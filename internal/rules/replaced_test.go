@@ -186,7 +186,7 @@ func TestFollowReplaced_AllowsForAnOutageAndABrokenConnection(t *testing.T) {
 		"a broken connection": {func(c *crew, old *model.Heartbeat) {
 			c.rules.Default.DisconnectTimeout = time.Second
 			require.NoError(c.t, c.entry(func(d *state.Draft) error {
-				c.rules.Peers().NoteDisconnectOfReplaced(d, old.Key(), old.Incarnation)
+				c.rules.Peers().RecordReplacedDisconnect(d, old.Key(), old.Incarnation)
 				return nil
 			}))
 		}, time.Second},

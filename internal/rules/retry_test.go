@@ -96,7 +96,7 @@ func TestWakeIfOutageEnded_WaitsForTheProofIfAnotherHasFailedMeanwhile(t *testin
 	c := retryAmongThree(t, 0)
 	c.wait(1)
 	c.fail("a", "v")
-	c.wait(failures.MinProof - 2)
+	c.wait(failures.MinHealthyRun - 2)
 	c.obey("a")
 	require.False(t, c.woken("u"))
 	c.wait(1)

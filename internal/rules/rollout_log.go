@@ -14,7 +14,7 @@ func logRollouts(d *state.Draft) {
 	if d.Now.Sub(d.SampledAt).Abs() >= sampleEvery {
 		d.SampledAt = d.Now
 		for r := range d.CurrentRollouts() {
-			d.NoteSample(r)
+			d.RecordSample(r)
 		}
 	}
 	if !d.IsEmpty() || d.Now.Sub(d.LogsStoredAt).Abs() >= storeAloneEvery {

@@ -26,7 +26,7 @@ func TestFollowRollout_BeginsAndEnds(t *testing.T) {
 	t.Parallel()
 	const running, complete, abandoned = "[v1] to v2: ", "[v1] to v2: complete", "[v1] to v2: abandoned"
 	surge := func(c *crew) { c.joinAs("v2", "b", "s") }
-	work := func(c *crew) { c.settle(); c.wait(gatherFor); c.settle(); c.wait(failures.MinProof) }
+	work := func(c *crew) { c.settle(); c.wait(gatherFor); c.settle(); c.wait(failures.MinHealthyRun) }
 	for name, tc := range map[string]struct {
 		play func(*crew)
 		want []string
@@ -36,7 +36,8 @@ func TestFollowRollout_BeginsAndEnds(t *testing.T) {
 		"a canary":          {func(c *crew) { surge(c); c.wait(time.Hour) }, []string{running}},
 		"a surge":           {func(c *crew) { surge(c); c.finish("a"); work(c) }, []string{complete}},
 		"its run is too young": {
-			func(c *crew) { surge(c); c.finish("a"); c.settle(); c.wait(failures.MinProof - 1) }, []string{running},
+			func(c *crew) { surge(c); c.finish("a"); c.settle(); c.wait(failures.MinHealthyRun - 1) },
+			[]string{running},
 		},
 		"stop, then start":  {func(c *crew) { c.finish("a"); surge(c); work(c) }, []string{complete}},
 		"under the same id": {func(c *crew) { c.joinAs("v2", "a", "s"); work(c) }, []string{complete}},
@@ -107,7 +108,7 @@ func TestEndRollout_KeepsTheNewestWithTheirFigures(t *testing.T) {
 		c.finish(last)
 		c.wait(3 * time.Second)
 		c.settle()
-		c.wait(failures.MinProof)
+		c.wait(failures.MinHealthyRun)
 		last = next
 	}
 	all := slices.Collect(c.draft.Rollouts.Of(model.DefaultGroup))

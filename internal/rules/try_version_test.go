@@ -16,7 +16,7 @@ func TestTryNewVersion_WaitsLongerAfterEachMarkOfAFailingVersion(t *testing.T) {
 	t.Parallel()
 	c := badCanary(t)
 	for _, seconds := range []int{30, 50, 100, 200, 400, 600, 600} {
-		c.wait(time.Duration(seconds)*time.Second - failures.MinProof - 1)
+		c.wait(time.Duration(seconds)*time.Second - failures.MinHealthyRun - 1)
 		require.Equal(t, []string{"s"}, c.list("old"), seconds)
 		c.wait(1)
 		c.settle()
@@ -27,7 +27,7 @@ func TestTryNewVersion_WaitsLongerAfterEachMarkOfAFailingVersion(t *testing.T) {
 func TestNeedsSecondTry_OnlyTheThirdTryWaitsForAFullContrast(t *testing.T) {
 	t.Parallel()
 	c := canary(t)
-	for _, onOld := range []time.Duration{failures.MinProof, time.Minute} {
+	for _, onOld := range []time.Duration{failures.MinHealthyRun, time.Minute} {
 		c.wait(30 * time.Second)
 		c.fail("new", "s")
 		c.obey("old")
@@ -126,7 +126,7 @@ func TestProbeWait_OnlyTheProbeTriesAPausedVersionUntilItWorksThere(t *testing.T
 func TestProbeWait_ASlowProbeDelaysThePauseOnlyByAProof(t *testing.T) {
 	t.Parallel()
 	c := probing(t)
-	c.wait(failures.MinProof - 1)
+	c.wait(failures.MinHealthyRun - 1)
 	require.Empty(t, c.record("u").Next)
 	c.wait(1)
 	require.Equal(t, 1, c.marks("s"))

@@ -24,7 +24,9 @@ type Credential struct {
 // Credentials is the table of the token file's entries.
 type Credentials struct{ Table[*Credential] }
 
-func newCredentials() Credentials { return Credentials{newTable[Credential](extension + "credential")} }
+func newCredentials() Credentials {
+	return Credentials{newTable[Credential](extensionPrefix + "credential")}
+}
 
 // PutCredential writes an entry. If c is nil, it deletes the record.
 func (d *Draft) PutCredential(key string, c *Credential) { put(d, &d.Credentials.Table, key, c) }

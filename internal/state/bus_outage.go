@@ -8,7 +8,7 @@ type BusOutage struct {
 }
 
 // BusTrouble spans the outages that follow each other closely, because each restarts the timeouts of the workers.
-type BusTrouble struct {
+type BusAlarm struct {
 	ServiceAlarm
 
 	Raised bool `json:"raised,omitempty"`
@@ -17,24 +17,26 @@ type BusTrouble struct {
 }
 
 // BusTroubles is the table of that single record.
-type BusTroubles struct{ Table[*BusTrouble] }
+type BusAlarms struct{ Table[*BusAlarm] }
 
-func newBusTroubles() BusTroubles {
-	return BusTroubles{newTable[BusTrouble](extension + "bus-trouble")}
+func newBusAlarms() BusAlarms {
+	return BusAlarms{newTable[BusAlarm](extensionPrefix + "bus-trouble")}
 }
 
 // Current returns the record, or nil.
-func (t *BusTroubles) Current() *BusTrouble { return t.Get(busOutageName) }
+func (t *BusAlarms) Current() *BusAlarm { return t.Get(busOutageName) }
 
 // PutBusTrouble writes the record; nil removes it.
-func (d *Draft) PutBusTrouble(r *BusTrouble) { put(d, &d.BusTroubles.Table, busOutageName, r) }
+func (d *Draft) PutBusAlarm(r *BusAlarm) { put(d, &d.BusAlarms.Table, busOutageName, r) }
 
 // BusOutages is the table of that single record.
 type BusOutages struct{ Table[*BusOutage] }
 
 const busOutageName = "current"
 
-func newBusOutages() BusOutages { return BusOutages{newTable[BusOutage](extension + "bus-outage")} }
+func newBusOutages() BusOutages {
+	return BusOutages{newTable[BusOutage](extensionPrefix + "bus-outage")}
+}
 
 // Current returns the outage, or nil.
 func (t *BusOutages) Current() *BusOutage { return t.Get(busOutageName) }
@@ -43,7 +45,7 @@ func (t *BusOutages) Current() *BusOutage { return t.Get(busOutageName) }
 func (d *Draft) PutBusOutage(o *BusOutage) { put(d, &d.BusOutages.Table, busOutageName, o) }
 
 // Unheard counts a group's healthy peers whose heartbeats cannot arrive, because the bus is unavailable.
-func (s *State) Unheard(group string) int {
+func (s *State) CountUnreachableOverBus(group string) int {
 	if s.BusOutages.Current() == nil {
 		return 0
 	}
@@ -51,4 +53,4 @@ func (s *State) Unheard(group string) int {
 }
 
 // OverBus counts a group's healthy peers that send their heartbeats over the bus.
-func (t *Peers) OverBus(group string) int { return t.Counted(t.conditionCounts, group, overBus) }
+func (t *Peers) OverBus(group string) int { return t.Counter(t.conditionCounts, group, overBus) }

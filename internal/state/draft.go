@@ -15,7 +15,7 @@ type Draft struct {
 	dirty
 	logEdits
 	placementQueues
-	resealing
+	keyRotation
 
 	// Now is the time of the ledger entry. The rules read no other clock.
 	Now time.Time
@@ -48,7 +48,7 @@ type entryChanges struct {
 	entry     table.Entry
 	idsIssued int
 	// Judged counts the comparisons of a worker with a subscription, which take time and write nothing.
-	Judged int
+	Comparisons int
 	sideEffects
 }
 
@@ -63,9 +63,9 @@ type sideEffects struct {
 	// recipients[i] has the ids of the webhooks that must receive emitted[i].
 	recipients [][]string
 	// topics[i] is zero unless emitted[i] stands for a topic.
-	topics []AlarmKey
+	alarmKeys []AlarmKey
 	// orders[i] is that of emitted[i], if it has recipients.
-	orders []Order
+	orders []QueueOrder
 	// writtenPeers and writtenElections name the records that the ledger entry wrote or deleted.
 	writtenPeers, writtenElections []string
 	// assigned are the assignments that the ledger entry created.
@@ -116,7 +116,7 @@ func (d *Draft) LastHeard(p *Peer) time.Time {
 }
 
 // EndedSets returns the watched runs that the ledger entry adds to the history.
-func (d *Draft) EndedSets() []RunSet { return d.endedSets }
+func (d *Draft) EndedWatchedRuns() []RunSet { return d.endedSets }
 
 // WrittenPeers returns the names of the peers that the ledger entry wrote or deleted.
 func (d *Draft) WrittenPeers() []string { return d.writtenPeers }
@@ -132,10 +132,10 @@ func (d *Draft) TakeoverGroups() []string { return d.takeoverGroups }
 func (d *Draft) ChangedReplies() []string { return d.changedReplies }
 
 // Redeclared returns the groups whose workload settings were changed by this ledger entry.
-func (d *Draft) Redeclared() []string { return d.redeclared }
+func (d *Draft) ChangedWorkloads() []string { return d.redeclared }
 
 // Rerouted returns the groups whose map of owners this ledger entry may have changed. It may have duplicates.
-func (d *Draft) Rerouted() []string { return d.rerouted }
+func (d *Draft) ChangedOwnerMaps() []string { return d.rerouted }
 
 // Granted returns the placements that got a new owner or a new token in this ledger entry.
 func (d *Draft) Granted() []*Placement { return d.granted }
@@ -186,4 +186,4 @@ func (d *Draft) Try(change func(*Draft) error) (err error) {
 func (d *Draft) Emitted() []Event { return d.emitted }
 
 // Decoded returns the same events with all their fields.
-func (d *Draft) Decoded() []*model.Event { return d.decoded }
+func (d *Draft) DecodedEvents() []*model.Event { return d.decoded }

@@ -112,7 +112,7 @@ func (d *Draft) DirtyOrphans() iter.Seq2[string, func(subscription string) bool]
 // enqueueSharedWork queues the subscriptions that may be in conflict, in one group or for "" in all.
 func (d *Draft) enqueueSharedWork(group string) {
 	for _, k := range d.Peers.Subscriptions(group).From("") {
-		if d.Peers.Counted(d.Peers.subscriptionCounts, k.Group, k.Subscription) > 1 {
+		if d.Peers.Counter(d.Peers.subscriptionCounts, k.Group, k.Subscription) > 1 {
 			d.EnqueuePeer(Name(k.Group, ""), []string{k.Subscription})
 		}
 	}
@@ -123,7 +123,7 @@ func (d *Draft) enqueueSharedWork(group string) {
 func (d *Draft) EnqueueAll() {
 	d.enqueueAllPlacements()
 	for name, p := range d.Peers.All() {
-		if p.Crashes != nil { // before its alarm is looked at
+		if p.Crashes != nil { // update the crash streaks before the peer's alarm
 			d.EnqueuePeer(name, p.Serves)
 		}
 	}

@@ -80,7 +80,7 @@ func (e *Event) UnmarshalJSON(text []byte) error {
 func (e *Event) Decode() model.Event {
 	var decoded model.Event
 	if err := json.Unmarshal(e.JSON, &decoded); err != nil {
-		panic(err) // Emit wrote it, or Load has parsed it
+		panic(err) // cannot happen: Emit wrote this JSON, or Load has parsed it
 	}
 	return decoded
 }
@@ -95,7 +95,7 @@ type Events struct {
 
 func newEvents() Events {
 	t := Events{Table: newTable[EntryEvents]("event")}
-	encryptIf(&t.Table, func(r *EntryEvents) bool { // that event has the URL
+	encryptIf(&t.Table, func(r *EntryEvents) bool {
 		return slices.ContainsFunc(r.Events, func(e Event) bool { return e.Type == model.EventWebhookDisabled })
 	})
 	t.byFilter = addIndex(&t.Table, (*EntryEvents).filterKeys)
@@ -158,14 +158,14 @@ func (d *Draft) Emit(t model.EventType, data model.EventData) {
 		JSON: text, ID: e.ID, Type: t, Group: data.Group, InstanceID: data.InstanceID, Timestamp: e.Timestamp,
 	})
 	d.decoded = append(d.decoded, &e)
-	d.topics = append(d.topics, AlarmKey{})
-	d.orders = append(d.orders, Order{})
+	d.alarmKeys = append(d.alarmKeys, AlarmKey{})
+	d.orders = append(d.orders, QueueOrder{})
 	var to []string
 	if d.Recipients != nil {
 		to = d.Recipients(d, &e, text, eventKey)
 	}
 	d.recipients = append(d.recipients, to)
-	d.eventBytes += len(text) + 32*len(to) + 48*min(len(to), 1) + 2*len(d.topics[len(d.topics)-1].Group)
+	d.eventBytes += len(text) + 32*len(to) + 48*min(len(to), 1) + 2*len(d.alarmKeys[len(d.alarmKeys)-1].Group)
 }
 
 // recordEvents adds the emitted events to the journal.

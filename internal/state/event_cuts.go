@@ -15,7 +15,9 @@ type JournalCuts struct{ Table[*JournalCut] }
 
 const journalCutName = "cut"
 
-func newJournalCuts() JournalCuts { return JournalCuts{newTable[JournalCut](extension + "journal")} }
+func newJournalCuts() JournalCuts {
+	return JournalCuts{newTable[JournalCut](extensionPrefix + "journal")}
+}
 
 func (t *JournalCuts) newest() uint64 {
 	if cut := t.Get(journalCutName); cut != nil {
@@ -28,7 +30,7 @@ func (t *JournalCuts) newest() uint64 {
 func (e *Events) History() History { return History{rows: &e.Rows, byGroup: e.byGroup} }
 
 // ForgetEvents deletes events from the journal.
-func (d *Draft) ForgetEvents(c Cut) {
+func (d *Draft) ForgetEvents(c Trim) {
 	rest := &EntryEvents{}
 	for i, e := range d.Events.Get(c.Record).Events {
 		if !c.covers(e.Group) {
@@ -46,12 +48,12 @@ func (d *Draft) ForgetEvents(c Cut) {
 }
 
 // CutSince reports whether the journal has dropped events of a ledger entry, or of a later one.
-func (s *State) CutSince(entry uint64) bool { return entry <= s.JournalCuts.newest() }
+func (s *State) TrimmedSince(entry uint64) bool { return entry <= s.JournalCuts.newest() }
 
 // HasEventsSince reports whether a ledger entry had events, and some groups have lost none from there on. Without
 // groups, it asks for all.
 func (s *State) HasEventsSince(entry uint64, groups ...string) bool {
-	if !s.CutSince(entry) { // a released leader records no cut, and neither does a restore
+	if !s.TrimmedSince(entry) { // older releases and restores delete events without recording that
 		return s.Events.Get(SortableUint(entry)) != nil
 	}
 	mayHaveLost := func(group string) bool {

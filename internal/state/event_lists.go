@@ -48,7 +48,7 @@ func (e *Events) Select(groups []string, id string, keep func(model.EventType) b
 	for _, group := range groups {
 		for t, in := range e.Span(e.byFilter, group, id).Branches() {
 			if keep(model.EventType(t)) {
-				s.Len += e.Counted(e.filterCounts, group, id, t)
+				s.Len += e.Counter(e.filterCounts, group, id, t)
 				s.types = append(s.types, in)
 			}
 		}

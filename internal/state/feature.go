@@ -28,7 +28,9 @@ type FeatureLog struct{ Table[*FeaturesInUse] }
 
 const featuresName = "in-use"
 
-func newFeatureLog() FeatureLog { return FeatureLog{newTable[FeaturesInUse](extension + "features")} }
+func newFeatureLog() FeatureLog {
+	return FeatureLog{newTable[FeaturesInUse](extensionPrefix + "features")}
+}
 
 // Stored returns the features that the newest leader found in use. A released leader does not update them.
 func (t *FeatureLog) Stored() []Feature {
@@ -39,24 +41,30 @@ func (t *FeatureLog) Stored() []Feature {
 }
 
 // Lists reports whether the newest leader found a feature in use.
-func (t *FeatureLog) Lists(name string) bool {
+func (t *FeatureLog) IsInUse(name string) bool {
 	return slices.ContainsFunc(t.Stored(), func(f Feature) bool { return f.Name == name })
 }
 
 // usage counts the records of a table that use a feature.
-type usage struct {
+type featureUsage struct {
 	feature *Feature
 	uses    func(name string, r any) bool
 	records int
 }
 
 func addFeature[R any](t *Table[*R], f Feature, uses func(*R) bool) {
-	t.usages = append(t.usages, usage{feature: &f, uses: func(_ string, r any) bool { return uses(table.As[*R](r)) }})
+	t.usages = append(
+		t.usages,
+		featureUsage{feature: &f, uses: func(_ string, r any) bool { return uses(table.As[*R](r)) }},
+	)
 }
 
 // addFeatureOf adds a feature that is in use while one record exists.
-func addFeatureOf[R any](t *Table[*R], record string, f Feature) {
-	t.usages = append(t.usages, usage{feature: &f, uses: func(name string, _ any) bool { return name == record }})
+func addFeatureForRecord[R any](t *Table[*R], record string, f Feature) {
+	t.usages = append(
+		t.usages,
+		featureUsage{feature: &f, uses: func(name string, _ any) bool { return name == record }},
+	)
 }
 
 func countUsages(t *anyTable, s *State, name string, old, r any) {
@@ -74,7 +82,7 @@ func countUsages(t *anyTable, s *State, name string, old, r any) {
 }
 
 // Use is a feature, with the number of records that use it.
-type Use struct {
+type FeatureUse struct {
 	Feature
 
 	Records int
@@ -82,9 +90,9 @@ type Use struct {
 	Examples func(limit int) []string
 }
 
-func usesOf(t *anyTable) (all []Use) {
+func featureUsesOf(t *anyTable) (all []FeatureUse) {
 	for _, u := range t.usages {
-		all = append(all, Use{*u.feature, u.records, func(limit int) (names []string) {
+		all = append(all, FeatureUse{*u.feature, u.records, func(limit int) (names []string) {
 			for name, r := range table.Tree(&t.Rows).Scan {
 				if u.uses(name, r) && len(names) < limit {
 					names = append(names, labelOf(name, r))
@@ -112,18 +120,18 @@ func labelOf(name string, record any) string {
 }
 
 // Uses returns each feature that this version knows, also those without records.
-func (s *State) Uses() (all []Use) {
+func (s *State) FeatureUses() (all []FeatureUse) {
 	for _, t := range s.tables() {
-		all = append(all, usesOf(t)...)
+		all = append(all, featureUsesOf(t)...)
 	}
 	return all
 }
 
 // NewerFeatures returns the stored features that this version does not know. A newer version has written them.
 func (s *State) NewerFeatures() []Feature {
-	known := s.Uses()
+	known := s.FeatureUses()
 	return slices.DeleteFunc(slices.Clone(s.Features.Stored()), func(f Feature) bool {
-		return slices.ContainsFunc(known, func(u Use) bool { return u.Name == f.Name })
+		return slices.ContainsFunc(known, func(u FeatureUse) bool { return u.Name == f.Name })
 	})
 }
 
@@ -146,7 +154,7 @@ func (d *Draft) RecordFeatures() {
 	}
 	d.featuresChanged = false
 	var inUse []Feature
-	for _, u := range d.Uses() {
+	for _, u := range d.FeatureUses() {
 		if u.Records > 0 {
 			inUse = append(inUse, u.Feature)
 		}

@@ -37,8 +37,8 @@ const Encryption = "encryption"
 const CheckpointsFeature = "checkpoints"
 
 // listFeatures is the list of all features that show in records. A name is stored, and must never change.
-func (s *State) listFeatures() {
-	s.listPlacementFeatures()
+func (s *State) registerFeatures() {
+	s.registerPlacementFeatures()
 	addFeature(&s.Peers.Table, Feature{
 		"orphans of dropped subscriptions", Format2, "It does not resolve them when their peer serves them again.",
 		"Have them taken over, or dismiss them.",
@@ -48,7 +48,7 @@ func (s *State) listFeatures() {
 		"It sends them raw events, which they refuse. It then erases their format and routing key for good.",
 		"Delete them, and create them again after the next upgrade.",
 	}, func(w *Webhook) bool { return w.Format != "" && !w.Deleted })
-	addFeatureOf(&s.Secrets.Table, keyCheck, Feature{
+	addFeatureForRecord(&s.Secrets.Table, keyCheck, Feature{
 		Encryption, Format3, "It does not start.",
 		`Put the line "none" first in --secret-key-file. Wait until the leader logs key=none, and remove the setting.`,
 	})
@@ -77,14 +77,14 @@ func (s *State) listFeatures() {
 		"It also sends them the service's own events, and webhook.disabled has other teams' URLs.",
 		"Delete them, and let the teams create them again after the next upgrade.",
 	}, func(w *Webhook) bool { return w.OfTeam && !w.Deleted })
-	s.listWebhookFeatures()
-	addFeatureOf(&s.JournalCuts.Table, journalCutName, Feature{
+	s.registerWebhookFeatures()
+	addFeatureForRecord(&s.JournalCuts.Table, journalCutName, Feature{
 		"a journal that is trimmed by group", Format4,
 		"A stream that resumes at an old event may miss events without a gap. Let it read the lists again.", "",
 	})
 }
 
-func (s *State) listWebhookFeatures() {
+func (s *State) registerWebhookFeatures() {
 	addFeature(&s.Webhooks.Table, Feature{
 		"webhooks with a template", Format6,
 		"It sends them nothing, and erases their template. Set that again after the next upgrade.", "",
@@ -101,7 +101,7 @@ func (s *State) listWebhookFeatures() {
 	}, func(r *Delivery) bool { return r.Escalated })
 }
 
-func (s *State) listPlacementFeatures() {
+func (s *State) registerPlacementFeatures() {
 	addFeature(&s.Peers.Table, Feature{
 		"placed workers", Format2, "It ignores can_serve, so they get no work.",
 		"Move them back to claims: see docs/integrate/claims.md.",

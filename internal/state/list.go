@@ -20,7 +20,7 @@ type List[T any] struct {
 // All ranks must have the same length.
 //
 //go:noinline
-func (l List[T]) Ranked(rank string) List[T] {
+func (l List[T]) WithRank(rank string) List[T] {
 	return List[T]{l.Len, func(from string) iter.Seq2[string, T] {
 		return func(yield func(string, T) bool) {
 			rest, within := strings.CutPrefix(from, rank)

@@ -19,7 +19,7 @@ const (
 
 // ForPeople reports whether a webhook is a chat, a pager, or a template with the default filter. A template with
 // other types probably starts a program.
-func (w *Webhook) ForPeople() bool {
+func (w *Webhook) NotifiesPeople() bool {
 	if w.Format == FormatTemplate {
 		return slices.Equal(w.EventTypes, []string{AllAlarms})
 	}
@@ -30,9 +30,9 @@ func (w *Webhook) ForPeople() bool {
 func (w *Webhook) InUse() bool { return !w.Deleted && w.DisabledReason != DisabledByRequest }
 
 // BreaksAt returns from when a webhook for people counts as broken, or zero if nothing is wrong with it.
-func (w *Webhook) BreaksAt() time.Time {
+func (w *Webhook) BrokenFrom() time.Time {
 	switch {
-	case !w.ForPeople() || !w.InUse():
+	case !w.NotifiesPeople() || !w.InUse():
 		return time.Time{}
 	case !w.Enabled:
 		return w.DisabledAt
@@ -46,7 +46,7 @@ func (w *Webhook) BreaksAt() time.Time {
 func (w *Webhook) Broken() bool { return w != nil && !w.BrokenSince.IsZero() }
 
 func (w *Webhook) alarmChangeKeys(keys *table.Keys) {
-	switch at := w.BreaksAt(); {
+	switch at := w.BrokenFrom(); {
 	case w.Broken() && at.IsZero():
 		keys.Add(SortableUint(0))
 	case !w.Broken() && !at.IsZero():

@@ -24,14 +24,14 @@ func (r Rank) key() string { return string(rune('1' + r - RankAlarm)) }
 const rankManual = "0"
 
 // Order is an event's place among the others in a webhook's queue.
-type Order struct {
+type QueueOrder struct {
 	Rank Rank `json:"rank,omitempty"`
 	// OrderKey is the same for the beginning and the end of an orphan or alarm. It is "" for other events.
 	OrderKey string `json:"matter,omitempty"`
 }
 
 // SetOrder sets the order of the event that is being emitted. Only Recipients may call it.
-func (d *Draft) SetOrder(o Order) { d.orders[len(d.orders)-1] = o }
+func (d *Draft) SetOrder(o QueueOrder) { d.orders[len(d.orders)-1] = o }
 
 func (r *Unsent) rankKeys(keys *table.Keys) {
 	for i, to := range r.To {
@@ -54,12 +54,12 @@ func (r *Unsent) orderIndexKeys(keys *table.Keys) {
 }
 
 // OrderOf returns the order of a queued event.
-func (t *UnsentEvents) OrderOf(eventKey string) Order {
+func (t *UnsentEvents) OrderOf(eventKey string) QueueOrder {
 	number, at := parseEventKey(eventKey)
 	if r := t.Get(number); r != nil {
 		return r.Orders[at]
 	}
-	return Order{}
+	return QueueOrder{}
 }
 
 // OfRank yields the keys of a webhook's queued events of one rank, oldest first. It yields no ordinary ones.
@@ -89,7 +89,7 @@ func eventKeys(entries iter.Seq[string]) iter.Seq[string] {
 	}
 }
 
-func (r *Delivery) turnKeys(keys *table.Keys) {
+func (r *Delivery) scheduleKeys(keys *table.Keys) {
 	switch {
 	case !r.Pending():
 	case r.Manual:
@@ -106,33 +106,35 @@ func (r *Delivery) orderIndexKeys(keys *table.Keys) {
 }
 
 // Waiting yields all of a webhook's pending deliveries.
-func (t *Deliveries) Waiting(webhook string) iter.Seq[*Delivery] { return t.under(t.byTurn, webhook) }
+func (t *Deliveries) Waiting(webhook string) iter.Seq[*Delivery] {
+	return t.selectByPrefix(t.bySchedule, webhook)
+}
 
 // Manual yields the deliveries that an operator waits for, the earliest first.
-func (t *Deliveries) Manual(webhook string) iter.Seq[*Delivery] {
-	return t.under(t.byTurn, webhook, rankManual)
+func (t *Deliveries) ManualRetries(webhook string) iter.Seq[*Delivery] {
+	return t.selectByPrefix(t.bySchedule, webhook, rankManual)
 }
 
 // OfRank yields a webhook's scheduled deliveries of one rank, by the time of their next attempt.
 func (t *Deliveries) OfRank(webhook string, rank Rank) iter.Seq[*Delivery] {
-	return t.under(t.byTurn, webhook, rank.key())
+	return t.selectByPrefix(t.bySchedule, webhook, rank.key())
 }
 
 // LastOfRank returns the last delivery that OfRank yields, or nil.
 func (t *Deliveries) LastOfRank(webhook string, rank Rank) *Delivery {
-	key, _ := t.Span(t.byTurn, webhook, rank.key()).Last("\xff")
+	key, _ := t.Span(t.bySchedule, webhook, rank.key()).Last("\xff")
 	return t.Get(LastPart(key))
 }
 
 // OfOrderKey yields a webhook's pending deliveries about a matter, in the order of their events.
 func (t *Deliveries) OfOrderKey(webhook, orderKey string) iter.Seq[*Delivery] {
-	return t.under(t.byOrderKey, webhook, orderKey)
+	return t.selectByPrefix(t.byOrderKey, webhook, orderKey)
 }
 
 // NextDue returns the pending delivery of a webhook that is due first, or nil.
 func (t *Deliveries) NextDue(webhook string) (next *Delivery) {
-	for rank := range t.Span(t.byTurn, webhook).Parts() {
-		one := firstRecord(&t.Table, t.byTurn, webhook, rank)
+	for rank := range t.Span(t.bySchedule, webhook).Parts() {
+		one := firstRecord(&t.Table, t.bySchedule, webhook, rank)
 		if next == nil || one.NextAttemptAt.Before(next.NextAttemptAt) {
 			next = one
 		}
@@ -140,7 +142,7 @@ func (t *Deliveries) NextDue(webhook string) (next *Delivery) {
 	return next
 }
 
-func (t *Deliveries) under(index table.Index, parts ...string) iter.Seq[*Delivery] {
+func (t *Deliveries) selectByPrefix(index table.Index, parts ...string) iter.Seq[*Delivery] {
 	return func(yield func(*Delivery) bool) {
 		for entry := range t.KeysUnder(index, parts...) {
 			if !yield(t.Get(LastPart(entry))) {

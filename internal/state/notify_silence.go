@@ -74,7 +74,7 @@ func (d *Draft) ForgetSilence(id string) { put(d, &d.Silences.Table, id, nil) }
 
 // Withheld is the beginning or the end of an alarm or orphan that a silence suppressed. If it still holds when the
 // silence ends, the event is sent then.
-type Withheld struct {
+type WithheldEvent struct {
 	Silence string          `json:"silence"`
 	At      string          `json:"at"`
 	Event   json.RawMessage `json:"event"`
@@ -92,8 +92,8 @@ type Withheld struct {
 }
 
 // UnmarshalJSON implements json.Unmarshaler.
-func (w *Withheld) UnmarshalJSON(text []byte) error {
-	type stored Withheld
+func (w *WithheldEvent) UnmarshalJSON(text []byte) error {
+	type stored WithheldEvent
 	if err := json.Unmarshal(text, (*stored)(w)); err != nil {
 		return err
 	}
@@ -101,23 +101,23 @@ func (w *Withheld) UnmarshalJSON(text []byte) error {
 }
 
 // Peer returns the name of the peer that the event is about. Its id is "" for an event about no peer.
-func (w *Withheld) Peer() string { return Name(w.Parsed.Data.Group, w.Parsed.Data.InstanceID) }
+func (w *WithheldEvent) Peer() string { return Name(w.Parsed.Data.Group, w.Parsed.Data.InstanceID) }
 
 // WithheldEvents is the table of suppressed events, keyed by silence id and event key.
 type WithheldEvents struct {
-	Table[*Withheld]
+	Table[*WithheldEvent]
 
 	byPeer, ends table.Index
 }
 
 func newWithheld() WithheldEvents {
-	t := WithheldEvents{Table: newTable[Withheld]("withheld")}
-	t.byPeer = addIndex(&t.Table, func(w *Withheld, keys *table.Keys) {
+	t := WithheldEvents{Table: newTable[WithheldEvent]("withheld")}
+	t.byPeer = addIndex(&t.Table, func(w *WithheldEvent, keys *table.Keys) {
 		if len(w.PendingWebhooks) == 0 && !w.End {
 			keys.Add(w.Peer())
 		}
 	})
-	t.ends = addIndex(&t.Table, func(w *Withheld, keys *table.Keys) {
+	t.ends = addIndex(&t.Table, func(w *WithheldEvent, keys *table.Keys) {
 		if w.End {
 			keys.Add(w.Silence, w.Parsed.Data.Group, string(w.Parsed.Type))
 		}
@@ -126,13 +126,13 @@ func newWithheld() WithheldEvents {
 }
 
 // HasEndLike reports whether a silence has suppressed an end of the same type and group.
-func (t *WithheldEvents) HasEndLike(w *Withheld) bool {
+func (t *WithheldEvents) HasSimilarEnd(w *WithheldEvent) bool {
 	_, found := t.FirstUnder(t.ends, w.Silence, w.Parsed.Data.Group, string(w.Parsed.Type))
 	return found
 }
 
 // AboutPeer returns a peer's suppressed beginnings that have not been sent to any webhook yet.
-func (t *WithheldEvents) AboutPeer(peer string) (all []*Withheld) {
+func (t *WithheldEvents) AboutPeer(peer string) (all []*WithheldEvent) {
 	for name := range t.KeysUnder(t.byPeer, Parts(peer)...) {
 		all = append(all, t.Get(name))
 	}
@@ -140,7 +140,7 @@ func (t *WithheldEvents) AboutPeer(peer string) (all []*Withheld) {
 }
 
 // First returns the oldest event that the given silence has suppressed, or nil.
-func (t *WithheldEvents) First(silence string) *Withheld {
+func (t *WithheldEvents) First(silence string) *WithheldEvent {
 	for _, r := range t.All(silence) {
 		return r
 	}
@@ -148,7 +148,9 @@ func (t *WithheldEvents) First(silence string) *Withheld {
 }
 
 // PutWithheld writes a withheld event's record.
-func (d *Draft) PutWithheld(r *Withheld) { put(d, &d.Withheld.Table, Name(r.Silence, r.At), r) }
+func (d *Draft) PutWithheld(r *WithheldEvent) { put(d, &d.Withheld.Table, Name(r.Silence, r.At), r) }
 
 // ForgetWithheld removes a withheld event's record.
-func (d *Draft) ForgetWithheld(r *Withheld) { put(d, &d.Withheld.Table, Name(r.Silence, r.At), nil) }
+func (d *Draft) ForgetWithheld(r *WithheldEvent) {
+	put(d, &d.Withheld.Table, Name(r.Silence, r.At), nil)
+}

@@ -19,7 +19,7 @@ type Unsent struct {
 	// AlarmKeys has the same keys, for the events that stand for a topic.
 	AlarmKeys map[int]AlarmKey `json:"topics,omitempty"`
 	// Orders has them too, unless an event's is zero.
-	Orders map[int]Order `json:"orders,omitempty"`
+	Orders map[int]QueueOrder `json:"orders,omitempty"`
 }
 
 // UnsentEvents is the table of events that wait for a first delivery attempt, keyed by ledger entry number.
@@ -39,7 +39,7 @@ func newUnsentEvents() UnsentEvents {
 			}
 		}
 	})
-	t.byAlarmKey = addIndex(&t.Table, (*Unsent).topicKeys)
+	t.byAlarmKey = addIndex(&t.Table, (*Unsent).alarmIndexKeys)
 	t.byRank = addIndex(&t.Table, (*Unsent).rankKeys)
 	t.byOrderKey = addIndex(&t.Table, (*Unsent).orderIndexKeys)
 	t.counts = addTally(&t.Table, func(r *Unsent, keys *table.Keys) {
@@ -84,12 +84,12 @@ func (t *UnsentEvents) WebhooksOf(eventKey string) iter.Seq[string] {
 }
 
 // Count counts the events that are queued for a webhook. An empty id selects all webhooks.
-func (t *UnsentEvents) Count(webhook string) int { return t.Counted(t.counts, webhook) }
+func (t *UnsentEvents) Count(webhook string) int { return t.Counter(t.counts, webhook) }
 
 // Before yields the keys of a webhook's unsent events that are older than eventKey, newest first.
 func (t *UnsentEvents) Before(webhook, eventKey string) iter.Seq[string] {
 	return func(yield func(string) bool) {
-		for key := range t.Span(t.byWebhook, webhook).Down(eventKey) {
+		for key := range t.Span(t.byWebhook, webhook).Descending(eventKey) {
 			if older, _ := SplitName(key); !yield(older) {
 				return
 			}
@@ -137,15 +137,20 @@ func (d *Draft) recordUnsent() {
 	for _, number := range d.changedUnsent {
 		write(d, &d.Unsent.anyTable, number, table.Get(&d.Unsent.Rows, number))
 	}
-	unsent := Unsent{Number: d.Number, To: map[int][]string{}, AlarmKeys: map[int]AlarmKey{}, Orders: map[int]Order{}}
+	unsent := Unsent{
+		Number:    d.Number,
+		To:        map[int][]string{},
+		AlarmKeys: map[int]AlarmKey{},
+		Orders:    map[int]QueueOrder{},
+	}
 	for i, to := range d.recipients {
 		if len(to) > 0 {
 			unsent.To[i] = to
 		}
-		if len(to) > 0 && !d.topics[i].IsZero() {
-			unsent.AlarmKeys[i] = d.topics[i]
+		if len(to) > 0 && !d.alarmKeys[i].IsZero() {
+			unsent.AlarmKeys[i] = d.alarmKeys[i]
 		}
-		if len(to) > 0 && d.orders[i] != (Order{}) {
+		if len(to) > 0 && d.orders[i] != (QueueOrder{}) {
 			unsent.Orders[i] = d.orders[i]
 		}
 	}
@@ -153,7 +158,7 @@ func (d *Draft) recordUnsent() {
 		unsent.Orders = nil
 	}
 	if len(unsent.AlarmKeys) == 0 {
-		unsent.AlarmKeys = nil // as after a load
+		unsent.AlarmKeys = nil // keep the record equal to what Load would decode
 	}
 	if len(unsent.To) > 0 {
 		put(d, &d.Unsent.Table, SortableUint(d.Number), &unsent)

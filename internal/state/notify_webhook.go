@@ -112,7 +112,7 @@ func newWebhooks() Webhooks {
 func (t *Webhooks) Deleted() iter.Seq[string] { return t.KeysUnder(t.deleted) }
 
 // FirstBehind returns a webhook that is Behind, or nil.
-func (t *Webhooks) FirstBehind() *Webhook { return firstRecord(&t.Table, t.behind) }
+func (t *Webhooks) FirstNeedingCatchUp() *Webhook { return firstRecord(&t.Table, t.behind) }
 
 // PutWebhook writes an endpoint's record.
 func (d *Draft) PutWebhook(w *Webhook) { put(d, &d.Webhooks.Table, w.ID, w) }
@@ -123,7 +123,7 @@ func (d *Draft) ForgetWebhook(id string) { put(d, &d.Webhooks.Table, id, nil) }
 // Delivery tracks the attempts to send one event to one webhook. It has its own copy of the event, so it can outlive
 // the journal.
 type Delivery struct {
-	Order
+	QueueOrder
 
 	ID        string `json:"id"`
 	WebhookID string `json:"webhook_id"`
@@ -197,19 +197,19 @@ func (r *Delivery) Pending() bool { return r.FinishedAt.IsZero() }
 type Deliveries struct {
 	Table[*Delivery]
 
-	byTurn, byAge, byAlarmKey, byOrderKey table.Index
-	counts                                table.Tally
+	bySchedule, byAge, byAlarmKey, byOrderKey table.Index
+	counts                                    table.Tally
 }
 
 func newDeliveries() Deliveries {
 	t := Deliveries{Table: newTable[Delivery]("delivery")}
 	encryptIf(&t.Table, always) // its errors, responses and event may quote the URL
-	t.byTurn = addIndex(&t.Table, (*Delivery).turnKeys)
+	t.bySchedule = addIndex(&t.Table, (*Delivery).scheduleKeys)
 	t.byOrderKey = addIndex(&t.Table, (*Delivery).orderIndexKeys)
 	t.byAge = addIndex(&t.Table, func(r *Delivery, keys *table.Keys) {
 		keys.Add(r.WebhookID, r.Status(), r.ageKey())
 	})
-	t.byAlarmKey = addIndex(&t.Table, (*Delivery).topicKeys)
+	t.byAlarmKey = addIndex(&t.Table, (*Delivery).alarmIndexKeys)
 	t.counts = addTally(&t.Table, func(r *Delivery, keys *table.Keys) {
 		keys.Count(1, r.WebhookID, r.Status())
 		keys.Count(1, r.Status())
@@ -258,15 +258,15 @@ func (t *Deliveries) Oldest(webhook string, statuses ...string) *Delivery {
 
 // Bytes returns the total payload size of a webhook's deliveries with the given status.
 func (t *Deliveries) Bytes(webhook, status string) int {
-	return t.Counted(t.counts, webhook, status, "bytes")
+	return t.Counter(t.counts, webhook, status, "bytes")
 }
 
 // Count counts a webhook's deliveries with the given status. An empty webhook id selects all webhooks.
 func (t *Deliveries) Count(webhook, status string) int {
 	if webhook == "" {
-		return t.Counted(t.counts, status)
+		return t.Counter(t.counts, status)
 	}
-	return t.Counted(t.counts, webhook, status)
+	return t.Counter(t.counts, webhook, status)
 }
 
 // PutDelivery writes a delivery's record, at the expense of its webhook's owner.

@@ -41,7 +41,7 @@ type Peer struct {
 	Earlier []string `json:"earlier,omitempty"`
 	// Replaced lists the earlier incarnations whose subscriptions have waited for them to stop. The table of their
 	// transitions is at the top of rules/peers/replaced.go.
-	Replaced []Replaced `json:"replaced,omitempty"`
+	Replaced []ReplacedProcess `json:"replaced,omitempty"`
 	// RestartStamp is the sender's timestamp on the first heartbeat after a restart.
 	RestartStamp time.Time `json:"began,omitzero"`
 	// StartedAt is when the first heartbeat of the incarnation arrived.
@@ -291,20 +291,23 @@ func (p *Peer) pending() []string {
 	return p.Pending
 }
 
-func (p *Peer) refused() []string { return slices.Sorted(maps.Keys(p.Placement.Refusals)) }
+func (p *Peer) refusedSubscriptions() []string { return slices.Sorted(maps.Keys(p.Placement.Refusals)) }
 
 // loaded saves memory in a decoded record. Reported and Serves share one slice if they are equal.
-func (p *Peer) loaded() {
+func (p *Peer) afterLoad() {
 	if slices.Equal(p.Reported, p.Serves) {
 		p.Serves = slices.Clip(p.Reported)
 	}
 }
 
-// IsDirect reports whether the peer's present process has opened a direct lifeline.
-func (p *Peer) IsDirect() bool { return p.Incarnation != "" && p.DirectIncarnation == p.Incarnation }
+// HasDirectLifeline reports whether the peer's current process holds a connection that reaches the service without a
+// proxy, so that its closing reliably indicates a crash.
+func (p *Peer) HasDirectLifeline() bool {
+	return p.Incarnation != "" && p.DirectIncarnation == p.Incarnation
+}
 
 // Start returns when the peer's process started. Without an incarnation, only a shutdown shows a restart.
-func (p *Peer) Start() time.Time {
+func (p *Peer) ProcessStart() time.Time {
 	if p.Incarnation == "" && p.UndoneDrain != nil {
 		return model.Later(p.UndoneDrain.ReceivedAt, p.UndoneDrain.FinishedAt)
 	}

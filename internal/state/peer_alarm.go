@@ -45,7 +45,7 @@ const CrashLoopDetail = "its workers "
 func (a *PeerAlarm) Raised() bool { return a != nil && !a.Since.IsZero() }
 
 // Names reports whether the alarm is raised for a subscription. An empty name stands for Unnamed.
-func (a *PeerAlarm) Names(sub string) bool {
+func (a *PeerAlarm) Covers(sub string) bool {
 	if !a.Raised() {
 		return false
 	}
@@ -65,7 +65,7 @@ type PeerAlarms struct {
 }
 
 func newPeerAlarms() PeerAlarms {
-	t := PeerAlarms{Table: newTable[PeerAlarm](extension + "peer-alarm")}
+	t := PeerAlarms{Table: newTable[PeerAlarm](extensionPrefix + "peer-alarm")}
 	t.byDue = addIndex(&t.Table, func(a *PeerAlarm, keys *table.Keys) {
 		if !a.Due.IsZero() {
 			keys.Add(timeKey(a.Due))
@@ -107,7 +107,7 @@ func (t *PeerAlarms) Of(group, id string, kind model.EventType) *PeerAlarm {
 // CountIn counts a group's orphaned subscriptions, or its peers that have another kind of alarm. A version's crash
 // loop counts only if there is nothing else, because its workers' subscriptions may be among the orphans.
 func (t *PeerAlarms) CountIn(group string, kind model.EventType) int {
-	return cmp.Or(t.Counted(t.counts, group, string(kind)), t.Counted(t.counts, group, string(kind), AnyWork))
+	return cmp.Or(t.Counter(t.counts, group, string(kind)), t.Counter(t.counts, group, string(kind), AnyWork))
 }
 
 // orphans returns the subscriptions of a raised subscription.orphaned.
@@ -120,7 +120,7 @@ func (a *PeerAlarm) orphans() []string {
 
 // IsOrphaned reports whether a subscription has the alarm subscription.orphaned.
 func (t *PeerAlarms) IsOrphaned(group, sub string) bool {
-	return t.Len() > 0 && t.Counted(t.counts, group, string(model.EventSubscriptionOrphaned), sub) > 0
+	return t.Len() > 0 && t.Counter(t.counts, group, string(model.EventSubscriptionOrphaned), sub) > 0
 }
 
 // RaisedIn lists a group's raised alarms of one kind, the oldest first.
@@ -130,7 +130,7 @@ func (t *PeerAlarms) RaisedIn(group string, kind model.EventType) List[*PeerAlar
 
 // NewestRaised returns the last n of RaisedIn, the newest first.
 func (t *PeerAlarms) NewestRaised(group string, kind model.EventType, n int) (newest []*PeerAlarm) {
-	for key := range t.Span(t.bySince, group, string(kind)).Down("\xff") {
+	for key := range t.Span(t.bySince, group, string(kind)).Descending("\xff") {
 		if len(newest) == n {
 			break
 		}

@@ -21,7 +21,7 @@ func (d *Draft) replacePeer(name string, p *Peer) {
 	if old != nil && p != nil && (old.Incarnation != p.Incarnation || old.Drains != p.Drains) {
 		d.changedReplies = append(d.changedReplies, name)
 	}
-	old, p = narrowToChanged(old, p)
+	old, p = stripUnchangedOrphans(old, p)
 	d.enqueueClaims(name, old, p)
 	changed := difference(old.served(), p.served())
 	d.EnqueuePeer(name, changed)
@@ -31,7 +31,7 @@ func (d *Draft) replacePeer(name string, p *Peer) {
 	if reportOnly {
 		dropped = difference(old.Dropped(), p.Dropped())
 	}
-	if d.Crashes.Len() > 0 { // a streak of crashes ends with its subscription's last orphan
+	if d.Crashes.Len() > 0 { // a crash streak ends when its subscription's last orphan is resolved
 		d.EnqueueStreaks(name, slices.DeleteFunc(distinct(orphaned, dropped), func(sub string) bool {
 			return d.Crashes.Of(GroupOf(name), sub) == nil
 		}), nil)
@@ -54,7 +54,7 @@ func (d *Draft) replacePeer(name string, p *Peer) {
 	switch {
 	case p == nil || p.Gone() || p.Episode == nil:
 	case reportOnly:
-		d.dirtyOrphans.Insert(Name(name, "")) // the peer, and none of its orphans
+		d.dirtyOrphans.Insert(Name(name, "")) // queues the peer itself, without its orphans
 	default:
 		d.dirtyOrphans.Insert(name)
 	}

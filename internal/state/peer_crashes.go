@@ -25,11 +25,11 @@ type Crash struct {
 }
 
 // Ending is one of the ways in which a process ends. The zero value means that it runs.
-type Ending int
+type ExitKind int
 
 // The endings.
 const (
-	EndedInOrder Ending = iota + 1
+	EndedInOrder ExitKind = iota + 1
 	Crashed
 	// CameBack corrects an earlier Crashed: the process was only cut off.
 	CameBack
@@ -40,13 +40,13 @@ type ProcessEnd struct {
 	// Crash identifies the process, also if it has ended in another way.
 	Crash
 
-	How Ending
+	How ExitKind
 	// ShortLived is true for a crash within SteadyAfter of the start.
 	ShortLived bool
 }
 
 // Failed reports whether a worker has announced that it leaves because of a failure.
-func (p *Peer) Failed() bool {
+func (p *Peer) AnnouncedFailure() bool {
 	return p.Drain != nil && p.Drain.Intent == model.IntentHealthFailure && !p.Transient
 }
 
@@ -86,10 +86,10 @@ func (c *CrashStreak) Name() string { return Name(c.Group, c.Subscription) }
 func (c *CrashStreak) IsOpen() bool { return c != nil && c.Count > 0 }
 
 // Loops is false for nil.
-func (c *CrashStreak) Loops() bool { return c != nil && c.AlarmID != "" }
+func (c *CrashStreak) IsLoop() bool { return c != nil && c.AlarmID != "" }
 
 // Interrupts reports whether the streak is a loop that keeps the subscription's work from being done.
-func (c *CrashStreak) Interrupts() bool { return c.Loops() && !c.Covered }
+func (c *CrashStreak) InterruptsWork() bool { return c.IsLoop() && !c.Covered }
 
 // String says how often the workers have crashed, as in "crashed 5 times in 4 min, last on task-7".
 func (c *CrashStreak) String() string {
@@ -111,7 +111,7 @@ func (c *CrashStreak) Sentence() string {
 
 // versionKeys sorts a version's streaks: the loops, then the other open ones, and in each class AnyWork last.
 func (c *CrashStreak) versionKeys(keys *table.Keys) {
-	keys.Add(c.Group, c.Last.Version, flags(!c.Loops(), !c.IsOpen(), c.Subscription == AnyWork))
+	keys.Add(c.Group, c.Last.Version, flags(!c.IsLoop(), !c.IsOpen(), c.Subscription == AnyWork))
 }
 
 // CrashStreaks is the table of those streaks, keyed by group and subscription.
@@ -122,25 +122,25 @@ type CrashStreaks struct {
 }
 
 func newCrashStreaks() CrashStreaks {
-	t := CrashStreaks{Table: newTable[CrashStreak](extension + "crashes")}
+	t := CrashStreaks{Table: newTable[CrashStreak](extensionPrefix + "crashes")}
 	t.byDue = addIndex(&t.Table, func(c *CrashStreak, keys *table.Keys) {
 		if !c.Due.IsZero() {
 			keys.Add(timeKey(c.Due))
 		}
 	})
 	t.byAlarm = addIndex(&t.Table, func(c *CrashStreak, keys *table.Keys) {
-		if c.Loops() {
+		if c.IsLoop() {
 			keys.Add(c.Group, c.AlarmID)
 		}
 	})
 	t.byVersion = addIndex(&t.Table, (*CrashStreak).versionKeys)
 	t.loops = addIndex(&t.Table, func(c *CrashStreak, keys *table.Keys) {
-		if c.Loops() && c.Subscription != AnyWork {
+		if c.IsLoop() && c.Subscription != AnyWork {
 			keys.Add()
 		}
 	})
 	afterWrite(&t.Table, func(s *State, _ string, old, c *CrashStreak) {
-		if old.Interrupts() != c.Interrupts() {
+		if old.InterruptsWork() != c.InterruptsWork() {
 			s.indexRows(cmp.Or(c, old).Group, cmp.Or(c, old).Subscription)
 		}
 	})
@@ -161,12 +161,12 @@ func (t *CrashStreaks) Loops(group string) List[*CrashStreak] {
 }
 
 // LoopsOn lists the subscriptions' crash loops that have had their last crash on a version.
-func (t *CrashStreaks) LoopsOn(group, version string) List[*CrashStreak] {
+func (t *CrashStreaks) LoopsOnVersion(group, version string) List[*CrashStreak] {
 	return listOf(t.Span(t.byVersion, group, version, flags(false, false, false)), t.ReadName)
 }
 
 // WorstOn returns a crash loop that has had its last crash on a version, or else another such streak, or nil.
-func (t *CrashStreaks) WorstOn(group, version string) *CrashStreak {
+func (t *CrashStreaks) WorstOnVersion(group, version string) *CrashStreak {
 	key, found := t.Span(t.byVersion, group, version).First("")
 	if !found {
 		return nil
@@ -176,7 +176,7 @@ func (t *CrashStreaks) WorstOn(group, version string) *CrashStreak {
 }
 
 // AlarmedAs yields the crash loops whose alarm has an instance id.
-func (t *CrashStreaks) AlarmedAs(group, id string) iter.Seq[*CrashStreak] {
+func (t *CrashStreaks) LoopsWithAlarmID(group, id string) iter.Seq[*CrashStreak] {
 	return func(yield func(*CrashStreak) bool) {
 		for name := range t.KeysUnder(t.byAlarm, group, id) {
 			if !yield(t.Get(name)) {

@@ -17,12 +17,12 @@ const (
 )
 
 func (p *Peer) servedKeys(keys *table.Keys) {
-	p.eachListed(func(sub, as string) { keys.Add(sub, as) })
+	p.forEachSubscription(func(sub, as string) { keys.Add(sub, as) })
 }
 
 // eachListed calls list for each of the peer's subscriptions. The second argument marks the peer as a current or a
 // former owner.
-func (p *Peer) eachListed(list func(sub, as string)) {
+func (p *Peer) forEachSubscription(list func(sub, as string)) {
 	as := serving
 	if p.Status != model.StatusHealthy {
 		as = served
@@ -154,7 +154,7 @@ func (p *Peer) countStatus(keys *table.Keys) {
 }
 
 func (p *Peer) countSubscriptions(keys *table.Keys) {
-	p.eachListed(func(sub, _ string) { keys.Count(1, p.Group, sub) })
+	p.forEachSubscription(func(sub, _ string) { keys.Count(1, p.Group, sub) })
 }
 
 func (p *Peer) countConditions(keys *table.Keys) {
@@ -168,7 +168,7 @@ func (p *Peer) countConditions(keys *table.Keys) {
 	if p.OverBus && p.Status == model.StatusHealthy {
 		keys.Count(1, p.Group, overBus)
 	}
-	if n := len(p.served()); n > 0 && p.ChoosesItsWork() {
+	if n := len(p.served()); n > 0 && p.IsWatched() {
 		keys.Count(n, p.Group, openRuns)
 		keys.Count(n, p.Group, openRuns, p.Version())
 	}

@@ -107,7 +107,7 @@ func (t *Peers) MostUrgent(group string, keep func(*Peer) bool) List[*Peer] {
 				return key, listed
 			})
 		}
-		lists = append(lists, list.Ranked(rank))
+		lists = append(lists, list.WithRank(rank))
 	}
 	return Union(lists...)
 }

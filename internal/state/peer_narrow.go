@@ -7,8 +7,8 @@ import (
 
 // narrowToChanged lets a write cost only as much as the orphans that it changes. It returns copies of the old and the
 // new record without what they have in common, or else the records themselves.
-func narrowToChanged(old, p *Peer) (before, after *Peer) {
-	if old == nil || p == nil || old.Episode == nil || p.Episode == nil || old.ChoosesItsWork() != p.ChoosesItsWork() {
+func stripUnchangedOrphans(old, p *Peer) (before, after *Peer) {
+	if old == nil || p == nil || old.Episode == nil || p.Episode == nil || old.IsWatched() != p.IsWatched() {
 		return old, p
 	}
 	before = old.withoutOrphans()

@@ -90,7 +90,7 @@ func (s *State) IsClaimed(o OrphanRef) bool {
 // IsPlanned reports whether a plan has an open assignment for an unresolved orphan.
 func (s *State) IsPlanned(o OrphanRef) bool {
 	return o.State != model.OrphanResolved &&
-		s.Assignments.Counted(s.Assignments.plannedCounts, o.Group, o.Subscription) > 0
+		s.Assignments.Counter(s.Assignments.plannedCounts, o.Group, o.Subscription) > 0
 }
 
 // takeoverFlags encodes two booleans for an orphan's index key: whether the orphan is claimed, and whether a plan has

@@ -32,7 +32,7 @@ type Refusals struct {
 }
 
 func newRefusals() Refusals {
-	t := Refusals{Table: newTable[RefusedMessage](extension + "refusal")}
+	t := Refusals{Table: newTable[RefusedMessage](extensionPrefix + "refusal")}
 	t.byEnd = addIndex(&t.Table, func(r *RefusedMessage, keys *table.Keys) { keys.Add(timeKey(r.Until)) })
 	t.byMessage = addIndex(&t.Table, func(r *RefusedMessage, keys *table.Keys) {
 		keys.Add(r.Group, string(r.Message), descending(unixNano(r.At)))
@@ -47,7 +47,7 @@ func newRefusals() Refusals {
 
 // Of returns the refusal of a worker's message, or nil.
 func (t *Refusals) Of(k model.PeerKey, message model.MessageKind) *RefusedMessage {
-	if t.Len() == 0 { // each heartbeat asks
+	if t.Len() == 0 { // fast path, because every heartbeat calls this
 		return nil
 	}
 	return t.Get(Name(k.Group, k.InstanceID, string(message)))
@@ -63,8 +63,10 @@ func (t *Refusals) Unlisted(group string) List[*RefusedMessage] {
 	return listOf(t.Span(t.unlisted).InGroup(group), t.ReadName)
 }
 
-// Ended yields the refusals whose time is over.
-func (t *Refusals) Ended(now time.Time) iter.Seq[*RefusedMessage] { return due(&t.Table, t.byEnd, now) }
+// Expired yields the records whose Until time has passed.
+func (t *Refusals) Expired(now time.Time) iter.Seq[*RefusedMessage] {
+	return due(&t.Table, t.byEnd, now)
+}
 
 // PutRefusal writes a refusal's record; nil removes it.
 func (d *Draft) PutRefusal(name string, r *RefusedMessage) { put(d, &d.Refusals.Table, name, r) }

@@ -36,7 +36,7 @@ type Stalls struct {
 }
 
 func newStalls() Stalls {
-	t := Stalls{Table: newTable[Stall](extension + "stall")}
+	t := Stalls{Table: newTable[Stall](extensionPrefix + "stall")}
 	t.counts = addTally(&t.Table, func(s *Stall, keys *table.Keys) {
 		keys.Count(1, s.Group, s.Subscription)
 	})
@@ -52,26 +52,26 @@ func newStalls() Stalls {
 }
 
 // Lingering returns a subscription's stall that has outlasted its run, or nil.
-func (t *Stalls) Lingering(group, sub string) *Stall {
+func (t *Stalls) FromEndedRun(group, sub string) *Stall {
 	return firstRecord(&t.Table, t.lingering, group, sub)
 }
 
 // On returns the stall of a subscription that a peer runs, or nil. It may be from an earlier run.
-func (t *Stalls) On(group, id, sub string) *Stall {
+func (t *Stalls) OnPeer(group, id, sub string) *Stall {
 	if t.Len() == 0 {
 		return nil
 	}
-	return cmp.Or(t.Get(Name(group, id, sub)), t.Lingering(group, sub))
+	return cmp.Or(t.Get(Name(group, id, sub)), t.FromEndedRun(group, sub))
 }
 
 // Any reports whether a subscription is stalled on any peer.
 func (t *Stalls) Any(group, sub string) bool {
-	return t.Len() > 0 && t.Counted(t.counts, group, sub) > 0
+	return t.Len() > 0 && t.Counter(t.counts, group, sub) > 0
 }
 
 // CountIn counts the stalled subscriptions of a group ("" for all). Several peers may stall on one.
 func (t *Stalls) CountIn(group string) int {
-	if t.Len() == 0 { // each heartbeat with progress asks
+	if t.Len() == 0 { // fast path, because every heartbeat with progress calls this
 		return 0
 	}
 	return t.CountedKeys(t.counts).InGroup(group).Count()

@@ -19,7 +19,7 @@ type Peers struct {
 	// These indexes list peers by a point in time, the earliest first.
 	byDeadline, byRemovable, byDelayEnd, byFlappingEnd, byDropDue, byTransientEnd, byLostSetback table.Index
 	// byOpen sorts the workers that can get work by version, and then by their start.
-	byOpen table.Index
+	byAvailable table.Index
 	// byVersion does the same for the workers that choose their own work, and separates those without any.
 	byVersion table.Index
 	// byLastOfGroup has the peers with LastOfGroup.
@@ -27,7 +27,7 @@ type Peers struct {
 	// These indexes serve the lists that operators read.
 	byClass, byUrgency, byEpisode table.Index
 
-	statusCounts, conditionCounts, subscriptionCounts, chosenCounts, workerCounts table.Tally
+	statusCounts, conditionCounts, subscriptionCounts, watchedCounts, workerCounts table.Tally
 }
 
 func newPeers() Peers {
@@ -44,7 +44,7 @@ func newPeers() Peers {
 	t.byDropDue = addIndex(&t.Table, (*Peer).dropDueKeys)
 	t.byTransientEnd = addIndex(&t.Table, (*Peer).transientEndKeys)
 	t.byLostSetback = addIndex(&t.Table, (*Peer).lostSetbackKeys)
-	t.byOpen = addIndex(&t.Table, (*Peer).openKeys)
+	t.byAvailable = addIndex(&t.Table, (*Peer).availableKeys)
 	t.byVersion = addIndex(&t.Table, (*Peer).watchedVersionKeys)
 	t.byLastOfGroup = addIndex(&t.Table, (*Peer).lastOfGroupKeys)
 	t.byClass = addIndex(&t.Table, (*Peer).classKeys)
@@ -54,35 +54,35 @@ func newPeers() Peers {
 	t.statusCounts = addTally(&t.Table, (*Peer).countStatus)
 	t.conditionCounts = addTally(&t.Table, (*Peer).countConditions)
 	t.subscriptionCounts = addTally(&t.Table, (*Peer).countSubscriptions)
-	t.chosenCounts = addTally(&t.Table, (*Peer).countChosen)
+	t.watchedCounts = addTally(&t.Table, (*Peer).countWatchedRelations)
 	t.workerCounts = addTally(&t.Table, (*Peer).countWorkers)
 
 	afterWrite(&t.Table, (*State).indexPeer)
 	wide := []table.Index{t.byServed, t.byOrphan, t.byLeaving, t.byRun}
-	table.Narrow(&t.Rows, narrowToChanged, wide, []table.Tally{t.subscriptionCounts, t.chosenCounts})
+	table.Narrow(&t.Rows, stripUnchangedOrphans, wide, []table.Tally{t.subscriptionCounts, t.watchedCounts})
 	return t
 }
 
 // Overdue counts a group's peers that still have work in flight after their drain deadline.
-func (t *Peers) Overdue(group string) int { return t.Counted(t.conditionCounts, group, overdue) }
+func (t *Peers) Overdue(group string) int { return t.Counter(t.conditionCounts, group, overdue) }
 
 // EndUncertain counts a group's peers that are past their drain deadline, and are not yet known to have stopped.
 func (t *Peers) EndUncertain(group string) int {
-	return t.Counted(t.conditionCounts, group, endUncertain)
+	return t.Counter(t.conditionCounts, group, endUncertain)
 }
 
 // Flapping counts a group's flapping peers.
-func (t *Peers) Flapping(group string) int { return t.Counted(t.conditionCounts, group, flapping) }
+func (t *Peers) Flapping(group string) int { return t.Counter(t.conditionCounts, group, flapping) }
 
 // Stuck counts a group's peers that have work in flight without progress.
-func (t *Peers) Stuck(group string) int { return t.Counted(t.conditionCounts, group, stuck) }
+func (t *Peers) Stuck(group string) int { return t.Counter(t.conditionCounts, group, stuck) }
 
 // Orphaned counts a group's unresolved orphans.
-func (t *Peers) Orphaned(group string) int { return t.Counted(t.conditionCounts, group, orphaned) }
+func (t *Peers) Orphaned(group string) int { return t.Counter(t.conditionCounts, group, orphaned) }
 
 // UsesClaims reports whether a group has, or recently had, peers that choose their own subscriptions.
 func (s *State) UsesClaims(group string) bool {
-	return s.Peers.choosing(group) > 0 || s.Workloads.Of(group).WatchOnly
+	return s.Peers.countWatchedPeers(group) > 0 || s.Workloads.Of(group).WatchOnly
 }
 
 // ServedBy yields the names of the healthy peers that serve a subscription.
@@ -107,7 +107,7 @@ func (t *Peers) OrphanOwner(group, subscription string) *Peer {
 }
 
 // OpenOrphan reports whether the given orphan may be claimed now. Only a subscription's newest orphan may.
-func (t *Peers) OpenOrphan(group, subscription, id string) bool {
+func (t *Peers) IsClaimable(group, subscription, id string) bool {
 	left := t.Span(t.byOrphan, subscription, group)
 	newest, _ := left.First("")
 	next, _ := left.First(rankDelayed)
@@ -176,11 +176,11 @@ func (t *Peers) NoLongerFlapping(now time.Time) iter.Seq[*Peer] {
 }
 
 // CountIn counts the peers of a group. As with the other counts, the group "" stands for all groups.
-func (t *Peers) CountIn(group string) int { return t.Counted(t.statusCounts, group, "") }
+func (t *Peers) CountIn(group string) int { return t.Counter(t.statusCounts, group, "") }
 
 // CountWithStatus counts a group's peers with the given status.
 func (t *Peers) CountWithStatus(group string, s model.Status) int {
-	return t.Counted(t.statusCounts, group, string(s))
+	return t.Counter(t.statusCounts, group, string(s))
 }
 
 // Count counts the peers with the given status, in all groups.

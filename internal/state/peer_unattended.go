@@ -35,7 +35,7 @@ func (p *Peer) hasDismissed() bool {
 // peer's record changes.
 func (s *State) indexUnattended(old, now *Peer) {
 	group := cmp.Or(old, now).Group
-	if !old.hasDismissed() && s.Peers.Counted(s.Peers.conditionCounts, group, dismissed) == 0 {
+	if !old.hasDismissed() && s.Peers.Counter(s.Peers.conditionCounts, group, dismissed) == 0 {
 		return
 	}
 	for sub := range Set(slices.Concat(old.allSubscriptions(), now.allSubscriptions())) {

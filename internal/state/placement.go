@@ -48,7 +48,7 @@ type Ownership struct {
 	Token uint64 `json:"token,omitempty"`
 	// CutOff is the run of a lost owner, until a later owner has seen its own grant. That worker may be alive, and have
 	// the newest checkpoint.
-	CutOff Holder `json:"cut_off,omitzero"`
+	CutOff RunHolder `json:"cut_off,omitzero"`
 	// Run describes the owner's run. It is zero in PhaseFree.
 	Run RunState `json:"run,omitzero"`
 	// ListRevision is the number of the ledger entry that last told the owner to start or to stop this subscription.
@@ -63,7 +63,7 @@ type Ownership struct {
 }
 
 // Holder is a worker's instance id with the token of one of its runs.
-type Holder struct {
+type RunHolder struct {
 	ID    string `json:"id"`
 	Token uint64 `json:"token"`
 }
@@ -224,7 +224,7 @@ func (x *Placement) Running() bool {
 }
 
 // AtWork reports whether the subscription is serving, or finishes a step before balancing moves it.
-func (x *Placement) AtWork() bool {
+func (x *Placement) IsWorking() bool {
 	return x.Phase == model.PhaseServing || x.Phase == model.PhaseStopping && x.Patient
 }
 
@@ -268,7 +268,7 @@ func (x *Placement) Condition() Condition {
 
 // ChargedTo returns the id of the worker whose load includes the subscription, or "". During a handover, that is the
 // next owner.
-func (x *Placement) ChargedTo() string {
+func (x *Placement) CountsAgainst() string {
 	switch {
 	case x == nil:
 		return ""

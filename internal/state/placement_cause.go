@@ -20,7 +20,7 @@ func (x *Placement) Failed() bool {
 func (x *Placement) CauseKind() string {
 	switch {
 	case x.Failed():
-		return TextKind(x.Failure, x.Subscription)
+		return ErrorFingerprint(x.Failure, x.Subscription)
 	case x.Failing():
 		return "crashes"
 	}
@@ -29,7 +29,7 @@ func (x *Placement) CauseKind() string {
 
 // TextKind returns a hash that is equal for errors that differ only in their subscription's name, or in numbers such as
 // ports and times. It keeps numbers that look like a status of HTTP.
-func TextKind(text, subscription string) string {
+func ErrorFingerprint(text, subscription string) string {
 	kept := make([]byte, 0, len(text))
 	for i := 0; i < len(text); {
 		end := i

@@ -22,6 +22,6 @@ func TestTextKind_IgnoresTheNameAndNumbersButNotAStatus(t *testing.T) {
 		{"connection refused", "password expired", false},
 		{"", "x", false},
 	} {
-		assert.Equal(t, tc.equal, TextKind(tc.ofA, "a") == TextKind(tc.ofB, "b-17"), tc.ofA)
+		assert.Equal(t, tc.equal, ErrorFingerprint(tc.ofA, "a") == ErrorFingerprint(tc.ofB, "b-17"), tc.ofA)
 	}
 }

@@ -52,8 +52,8 @@ func (d *Draft) enqueuePlacements(name string, old, p *Peer, changed []string, r
 	joined := change.Joined()
 	if joined || old.Placed() != p.Placed() ||
 		p.Placed() && (old.Gone() != p.Gone() || old.Version() != p.Version() || old.Cordoned() != p.Cordoned()) {
-		opened := p.Open() && (!old.Open() || old.Version() != p.Version())
-		change.FirstOfVersion = opened && d.Peers.OpenWith(group, p.Version()) == 1
+		opened := p.IsAvailable() && (!old.IsAvailable() || old.Version() != p.Version())
+		change.FirstOfVersion = opened && d.Peers.CountAvailableOn(group, p.Version()) == 1
 		d.fleetChanges = append(d.fleetChanges, change)
 	}
 	if old.Placed() && p.Placed() && old.Labels[model.AddressLabel] != p.Labels[model.AddressLabel] {
@@ -70,7 +70,7 @@ func (d *Draft) enqueuePlacements(name string, old, p *Peer, changed []string, r
 		return
 	}
 	d.enqueueReserved(name)
-	if joined { // a process that seemed to have crashed may be back
+	if joined { // a process that seemed to have crashed may have come back
 		for crashed := range d.Placements.KeysUnder(d.Placements.byCrashedProcess, group, p.ID, p.Incarnation) {
 			d.dirtyPlacements.Insert(crashed)
 		}
@@ -78,7 +78,11 @@ func (d *Draft) enqueuePlacements(name string, old, p *Peer, changed []string, r
 	changed = slices.Concat(changed, old.pending(), p.pending())
 	if reportOnly {
 		d.enqueueUnsettled(p)
-		changed = slices.Concat(changed, difference(old.Reported, p.Reported), difference(old.refused(), p.refused()))
+		changed = slices.Concat(
+			changed,
+			difference(old.Reported, p.Reported),
+			difference(old.refusedSubscriptions(), p.refusedSubscriptions()),
+		)
 	} else {
 		for placement := range d.Placements.KeysUnder(d.Placements.byOwner, Parts(name)...) {
 			changed = append(changed, LastPart(placement))
@@ -158,7 +162,7 @@ func (d *Draft) UnusedOffers() iter.Seq[*Offer] {
 	return func(yield func(*Offer) bool) {
 		for name := range popAll(&d.dirtyOffers) {
 			o := d.Offers.Get(name)
-			if o != nil && d.Peers.Counted(d.Peers.workerCounts, o.Group, offering, o.ID) == 0 && !yield(o) {
+			if o != nil && d.Peers.Counter(d.Peers.workerCounts, o.Group, offering, o.ID) == 0 && !yield(o) {
 				return
 			}
 		}
@@ -175,7 +179,7 @@ func (d *Draft) EnqueueWorker(name string) { d.dirtyWorkers.Insert(name) }
 func (d *Draft) PutPlacement(name string, x *Placement) {
 	old := d.Placements.Get(name)
 	if x != nil {
-		x.fillReleasedFields()
+		x.fillLegacyFields()
 		if x.Next == "" {
 			x.NextReason = ""
 		}
@@ -198,7 +202,7 @@ func (d *Draft) PutPlacement(name string, x *Placement) {
 			d.changedReplies = append(d.changedReplies, Name(group, id))
 		}
 	}
-	if id := old.ChargedTo(); id != "" && (id != x.ChargedTo() || old.OnTrial() && !x.OnTrial()) {
+	if id := old.CountsAgainst(); id != "" && (id != x.CountsAgainst() || old.OnTrial() && !x.OnTrial()) {
 		d.dirtyWorkers.Insert(Name(group, id))
 	}
 	if old.awaitsTrial() && !x.awaitsTrial() {

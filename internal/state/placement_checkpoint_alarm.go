@@ -37,7 +37,7 @@ type CheckpointAlarms struct {
 }
 
 func newCheckpointAlarms() CheckpointAlarms {
-	t := CheckpointAlarms{Table: newTable[CheckpointAlarm](extension + "checkpoint-alarm")}
+	t := CheckpointAlarms{Table: newTable[CheckpointAlarm](extensionPrefix + "checkpoint-alarm")}
 	t.byDue = addIndex(&t.Table, func(a *CheckpointAlarm, keys *table.Keys) {
 		if !a.Due.IsZero() {
 			keys.Add(timeKey(a.Due))
@@ -53,7 +53,7 @@ func newCheckpointAlarms() CheckpointAlarms {
 
 // Of returns a subscription's alarm of one kind, or nil. name is that of its placement.
 func (t *CheckpointAlarms) Of(name string, kind model.EventType) *CheckpointAlarm {
-	if t.Len() == 0 { // each save asks
+	if t.Len() == 0 { // fast path, because every save calls this
 		return nil
 	}
 	return t.Get(Name(name, string(kind)))

@@ -9,7 +9,7 @@ import (
 )
 
 // Exported is what a subscription takes along to another store.
-type Exported struct {
+type ExportedSubscription struct {
 	model.Member
 
 	IsMember   bool
@@ -38,9 +38,9 @@ func (s *State) NamesToExport(group string) (_ []string, owned int) {
 }
 
 // ExportOne takes the name of a placement. That need not exist.
-func (s *State) ExportOne(name string) Exported {
+func (s *State) ExportOne(name string) ExportedSubscription {
 	c := cmp.Or(s.Checkpoints.Get(name), &Checkpoint{})
-	e := Exported{Checkpoint: c.Checkpoint, Step: c.Step()}
+	e := ExportedSubscription{Checkpoint: c.Checkpoint, Step: c.Step()}
 	_, e.Subscription = SplitName(name)
 	if m := s.Members.Get(name); m != nil {
 		e.IsMember = true
@@ -53,4 +53,6 @@ func (s *State) ExportOne(name string) Exported {
 }
 
 // HasProgress reports whether the subscription has a checkpoint or a schedule.
-func (e *Exported) HasProgress() bool { return e.Checkpoint != model.Checkpoint{} || e.Step != nil }
+func (e *ExportedSubscription) HasProgress() bool {
+	return e.Checkpoint != model.Checkpoint{} || e.Step != nil
+}

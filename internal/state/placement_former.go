@@ -11,7 +11,7 @@ import (
 )
 
 // Former is a value that a subscription's checkpoint had, and that an operator can bring back.
-type Former struct {
+type FormerCheckpoint struct {
 	model.Checkpoint
 
 	Group        string            `json:"group"`
@@ -35,7 +35,7 @@ type Former struct {
 }
 
 // Name returns the key of the record in its table.
-func (f *Former) Name() string {
+func (f *FormerCheckpoint) Name() string {
 	if f.Earlier {
 		return Name(f.Group, f.Subscription, string(f.Cause), fmt.Sprintf("%019d", f.LostAt.UnixNano()))
 	}
@@ -43,34 +43,37 @@ func (f *Former) Name() string {
 }
 
 // Formers is a table of former values, keyed by group, subscription and cause. Earlier ones add their time.
-type Formers struct {
-	Table[*Former]
+type FormerCheckpoints struct {
+	Table[*FormerCheckpoint]
 
 	byName, byAge, byAgeInGroup table.Index
 	bytes                       table.Tally
 }
 
-func newFormers(family string) Formers {
-	t := Formers{Table: newTable[Former](extension + family)}
-	t.byName = addIndex(&t.Table, func(_ *Former, keys *table.Keys) { keys.Add() })
-	t.byAge = addIndex(&t.Table, func(f *Former, keys *table.Keys) { keys.Add(timeKey(f.LostAt)) })
-	t.byAgeInGroup = addIndex(&t.Table, func(f *Former, keys *table.Keys) { keys.Add(f.Group, timeKey(f.LostAt)) })
-	t.bytes = addTally(&t.Table, func(f *Former, keys *table.Keys) { keys.Count(f.bytes(), f.Group) })
+func newFormers(family string) FormerCheckpoints {
+	t := FormerCheckpoints{Table: newTable[FormerCheckpoint](extensionPrefix + family)}
+	t.byName = addIndex(&t.Table, func(_ *FormerCheckpoint, keys *table.Keys) { keys.Add() })
+	t.byAge = addIndex(&t.Table, func(f *FormerCheckpoint, keys *table.Keys) { keys.Add(timeKey(f.LostAt)) })
+	t.byAgeInGroup = addIndex(
+		&t.Table,
+		func(f *FormerCheckpoint, keys *table.Keys) { keys.Add(f.Group, timeKey(f.LostAt)) },
+	)
+	t.bytes = addTally(&t.Table, func(f *FormerCheckpoint, keys *table.Keys) { keys.Count(f.bytes(), f.Group) })
 	return t
 }
 
 // Of returns a subscription's former value for one cause, or nil. name is that of its placement.
-func (t *Formers) Of(name string, cause model.FormerCause) *Former {
+func (t *FormerCheckpoints) Of(name string, cause model.FormerCause) *FormerCheckpoint {
 	return t.Get(Name(name, string(cause)))
 }
 
 // In lists the former values of a group, sorted by name.
-func (t *Formers) In(group string) List[*Former] {
+func (t *FormerCheckpoints) In(group string) List[*FormerCheckpoint] {
 	return listOf(t.Span(t.byName).InGroup(group), t.ReadName)
 }
 
 // Oldest returns a group's oldest former value, or nil.
-func (t *Formers) Oldest(group string) *Former {
+func (t *FormerCheckpoints) Oldest(group string) *FormerCheckpoint {
 	key, found := t.Span(t.byAgeInGroup, group).First("")
 	if !found {
 		return nil
@@ -79,11 +82,13 @@ func (t *Formers) Oldest(group string) *Former {
 	return f
 }
 
-// LostBy yields the values that were lost up to a time.
-func (t *Formers) LostBy(at time.Time) iter.Seq[*Former] { return due(&t.Table, t.byAge, at) }
+// LostBy yields the checkpoint values that were replaced or deleted at or before the given time.
+func (t *FormerCheckpoints) LostBy(at time.Time) iter.Seq[*FormerCheckpoint] {
+	return due(&t.Table, t.byAge, at)
+}
 
 // FormerTable returns the table of the newest value of each cause, or that of the earlier ones.
-func (s *State) FormerTable(earlier bool) *Formers {
+func (s *State) FormerTable(earlier bool) *FormerCheckpoints {
 	if earlier {
 		return &s.EarlierFormers
 	}
@@ -91,9 +96,9 @@ func (s *State) FormerTable(earlier bool) *Formers {
 }
 
 // AllFormers yields the former values below a group, or a group and a subscription. The earlier ones come first.
-func (s *State) AllFormers(below ...string) iter.Seq[*Former] {
-	return func(yield func(*Former) bool) {
-		for _, t := range []*Formers{&s.EarlierFormers, &s.Formers} {
+func (s *State) AllFormers(below ...string) iter.Seq[*FormerCheckpoint] {
+	return func(yield func(*FormerCheckpoint) bool) {
+		for _, t := range []*FormerCheckpoints{&s.EarlierFormers, &s.Formers} {
 			for _, f := range t.All(below...) {
 				if !yield(f) {
 					return
@@ -105,16 +110,18 @@ func (s *State) AllFormers(below ...string) iter.Seq[*Former] {
 
 // FormerBytes returns the former values' part of a group's memory usage.
 func (s *State) FormerBytes(group string) int {
-	return s.Formers.Counted(s.Formers.bytes, group) + s.EarlierFormers.Counted(s.EarlierFormers.bytes, group)
+	return s.Formers.Counter(s.Formers.bytes, group) + s.EarlierFormers.Counter(s.EarlierFormers.bytes, group)
 }
 
 // LeastNeededFormer returns the value that a group gives up first if it lacks memory, or nil.
-func (s *State) LeastNeededFormer(group string) *Former {
+func (s *State) LeastNeededFormer(group string) *FormerCheckpoint {
 	return cmp.Or(s.EarlierFormers.Oldest(group), s.Formers.Oldest(group))
 }
 
 // PutFormer writes a former value's record.
-func (d *Draft) PutFormer(f *Former) { put(d, &d.FormerTable(f.Earlier).Table, f.Name(), f) }
+func (d *Draft) PutFormer(f *FormerCheckpoint) { put(d, &d.FormerTable(f.Earlier).Table, f.Name(), f) }
 
 // DeleteFormer removes a former value's record.
-func (d *Draft) DeleteFormer(f *Former) { put(d, &d.FormerTable(f.Earlier).Table, f.Name(), nil) }
+func (d *Draft) DeleteFormer(f *FormerCheckpoint) {
+	put(d, &d.FormerTable(f.Earlier).Table, f.Name(), nil)
+}

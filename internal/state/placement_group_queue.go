@@ -23,9 +23,9 @@ func (c FleetChange) Joined() bool {
 }
 
 // Arrived reports whether a worker can get work from now on. A return after a crash is no arrival.
-func (c FleetChange) Arrived() bool {
+func (c FleetChange) BecameAvailable() bool {
 	old, p := c.Before, c.After
-	if !p.Open() {
+	if !p.IsAvailable() {
 		return false
 	}
 	return old == nil || old.Placement == nil || old.Drain != nil || old.Cordoned() || old.Version() != p.Version()
@@ -33,12 +33,12 @@ func (c FleetChange) Arrived() bool {
 
 // Lost reports whether a worker has crashed or was cut off.
 func (c FleetChange) Lost() bool {
-	return c.Before.Open() && c.After != nil && c.After.Status == model.StatusStale
+	return c.Before.IsAvailable() && c.After != nil && c.After.Status == model.StatusStale
 }
 
 // Drained reports whether a worker has begun to give up its work in order.
 func (c FleetChange) Drained() bool {
-	return c.Before.Open() && c.After != nil && (c.After.Drain != nil || c.After.Cordoned())
+	return c.Before.IsAvailable() && c.After != nil && (c.After.Drain != nil || c.After.Cordoned())
 }
 
 // PopFleetChange removes and returns the oldest queued change. found is false if there is none.

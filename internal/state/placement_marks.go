@@ -9,13 +9,15 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state/table"
 )
 
-func (x *Placement) marksCount() bool { return x != nil && x.Marks != nil && x.Pause == nil }
+func (x *Placement) hasActiveVersionFailures() bool {
+	return x != nil && x.VersionFailures != nil && x.Pause == nil
+}
 
 func (x *Placement) severityKeys(keys *table.Keys) {
-	if !x.marksCount() {
+	if !x.hasActiveVersionFailures() {
 		return
 	}
-	m := x.Marks
+	m := x.VersionFailures
 	rollout := SortableUint(m.Rollout)
 	keys.Add(x.Group, rollout, string(failures.Marked), timeKey(m.Last()))
 	if m.Pausing() {
@@ -28,7 +30,7 @@ func (x *Placement) severityKeys(keys *table.Keys) {
 
 // WithMarks yields the subscriptions whose marks have a severity. For Marked, it skips those without a mark from the
 // given time.
-func (t *Placements) WithMarks(r *Rollout, severity failures.Severity, from time.Time) iter.Seq[*Placement] {
+func (t *Placements) WithVersionFailures(r *Rollout, severity failures.Severity, from time.Time) iter.Seq[*Placement] {
 	return func(yield func(*Placement) bool) {
 		for key := range t.Span(t.bySeverity, r.Group, SortableUint(r.Number), string(severity)).From(timeKey(from)) {
 			if _, x := t.ReadSortKey(key); !yield(x) {
@@ -41,11 +43,11 @@ func (t *Placements) WithMarks(r *Rollout, severity failures.Severity, from time
 // FailingIn names up to 20 subscriptions with marks, if a rollout is failing. Those that make it so come first.
 func (t *Placements) FailingIn(r *Rollout) (names []string) {
 	const most = 20
-	if !t.AnyMarks(r, failures.Failing) {
+	if !t.AnyVersionFailures(r, failures.Failing) {
 		return nil
 	}
 	for _, severity := range []failures.Severity{failures.Failing, failures.Marked} {
-		for x := range t.WithMarks(r, severity, time.Time{}) {
+		for x := range t.WithVersionFailures(r, severity, time.Time{}) {
 			if len(names) == most {
 				return names
 			}
@@ -58,17 +60,17 @@ func (t *Placements) FailingIn(r *Rollout) (names []string) {
 }
 
 // MarkedIn counts the subscriptions with marks.
-func (t *Placements) MarkedIn(r *Rollout) int {
+func (t *Placements) CountMarkedIn(r *Rollout) int {
 	return t.Span(t.bySeverity, r.Group, SortableUint(r.Number), string(failures.Marked)).Count()
 }
 
 // AnyMarks reports whether any subscription has marks of a severity. It is false if r is nil.
-func (t *Placements) AnyMarks(r *Rollout, severity failures.Severity) bool {
-	return t.FirstWithMarks(r, severity) != nil
+func (t *Placements) AnyVersionFailures(r *Rollout, severity failures.Severity) bool {
+	return t.FirstWithVersionFailures(r, severity) != nil
 }
 
 // FirstWithMarks returns the subscription that has had a severity longest, or nil.
-func (t *Placements) FirstWithMarks(r *Rollout, severity failures.Severity) *Placement {
+func (t *Placements) FirstWithVersionFailures(r *Rollout, severity failures.Severity) *Placement {
 	if r == nil || t.IndexLen(t.bySeverity) == 0 {
 		return nil
 	}
@@ -77,7 +79,7 @@ func (t *Placements) FirstWithMarks(r *Rollout, severity failures.Severity) *Pla
 
 // Probe returns the subscription that tries a rollout's version for all. It is nil once its marks no longer count.
 func (s *State) Probe(r *Rollout) *Placement {
-	if x := s.Placements.Get(Name(r.Group, r.Probe)); x.marksCount() {
+	if x := s.Placements.Get(Name(r.Group, r.Probe)); x.hasActiveVersionFailures() {
 		return x
 	}
 	return nil

@@ -22,7 +22,7 @@ type Members struct {
 }
 
 func newMembers() Members {
-	t := Members{Table: newTable[Member](extension + "member")}
+	t := Members{Table: newTable[Member](extensionPrefix + "member")}
 	t.byName = addIndex(&t.Table, func(_ *Member, keys *table.Keys) { keys.Add() })
 	return t
 }

@@ -64,7 +64,7 @@ func (t *Offers) withPrefix(group, prefix string) int {
 // prefixesOf returns the prefixes of the offered open ranges that would include a name, if that were declared.
 func (t *Offers) prefixesOf(group, sub string) (found []string) {
 	for length, prefixes := range t.Span(t.byPrefix, group).Branches() {
-		n, _ := strconv.Atoi(length) // the index has written it
+		n, _ := strconv.Atoi(length) // the index key always has a valid number
 		if n > len(sub) {
 			continue
 		}
@@ -131,7 +131,7 @@ func (d *Draft) ForgetOffer(o *Offer) {
 func (d *Draft) enqueueOffered(o *Offer) {
 	d.enqueueNames(o.Group, o.CanServe)
 	for _, prefix := range o.Prefixes { // a declared name without a placement is queued already
-		if d.Offers.withPrefix(o.Group, prefix) > 1 { // its names were offered before, and still are
+		if d.Offers.withPrefix(o.Group, prefix) > 1 {
 			continue
 		}
 		for name, x := range d.Placements.From(Name(o.Group, prefix), o.Group) {

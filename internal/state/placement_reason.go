@@ -29,4 +29,4 @@ func (r Reason) Objection() (words string, found bool) {
 
 // Elective reports whether the subscription could have stayed where it was. If such a move ends badly, its worker has a
 // Setback.
-func (r Reason) Elective() bool { return r == ForBalance || r == ForRoom }
+func (r Reason) IsOptional() bool { return r == ForBalance || r == ForRoom }

@@ -12,20 +12,20 @@ import (
 
 // fillReleasedFields derives those fields. Version e4b7771 reads Losses. Version 3a8643e finds a version failing if two
 // bad runs have Convicts, and ignores those that are Redeemed.
-func (x *Placement) fillReleasedFields() {
+func (x *Placement) fillLegacyFields() {
 	x.Losses = x.newestCrashes()
 	x.FirstFailing = nil
 	var marks []time.Time
-	if x.Marks != nil {
-		marks = x.Marks.At
-		if x.Streak > 0 && x.Marks.Pausing() {
-			x.FirstFailing = &x.Marks.Version
+	if x.VersionFailures != nil {
+		marks = x.VersionFailures.At
+		if x.Streak > 0 && x.VersionFailures.Pausing() {
+			x.FirstFailing = &x.VersionFailures.Version
 		}
 	}
-	x.BadRuns = slices.Clone(x.BadRuns) // readers share the old record's
+	x.BadRuns = slices.Clone(x.BadRuns) // readers share the old record's slice
 	for i := range x.BadRuns {
 		run := &x.BadRuns[i]
-		run.Convicts = slices.ContainsFunc(marks, run.At.Equal) && run.Version == x.Marks.Version
+		run.Convicts = slices.ContainsFunc(marks, run.At.Equal) && run.Version == x.VersionFailures.Version
 		run.Redeemed = !run.Convicts && i < len(x.BadRuns)-x.Streak
 	}
 }
@@ -43,7 +43,7 @@ func (x *Placement) newestCrashes() (crashes []failures.BadRun) {
 
 // loaded fills in BadRuns from Losses, for a record that version e4b7771 of coordsvc wrote. If the subscription is
 // resting, all those crashes count as its streak.
-func (x *Placement) loaded() {
+func (x *Placement) afterLoad() {
 	if len(x.BadRuns) > 0 {
 		return
 	}

@@ -7,7 +7,7 @@ import (
 )
 
 // VoidUpTo returns the highest fencing token of a group that is from before a known restore of the store, or 0.
-func (s *State) VoidUpTo(group string) uint64 {
+func (s *State) LastVoidToken(group string) uint64 {
 	upTo := s.Terms.record().VoidTokens
 	if f := s.Fleets.Get(group); f != nil {
 		return max(upTo, f.VoidTokens)
@@ -15,13 +15,16 @@ func (s *State) VoidUpTo(group string) uint64 {
 	return upTo
 }
 
-// Void reports whether a subscription has its owner from before a known restore.
-func (s *State) Void(x *Placement) bool { return x.Owned() && x.Token <= s.VoidUpTo(x.Group) }
+// HasVoidOwner reports whether a subscription's owner was recorded before the store was restored from a backup, and so
+// may be out of date.
+func (s *State) HasVoidOwner(x *Placement) bool {
+	return x.Owned() && x.Token <= s.LastVoidToken(x.Group)
+}
 
 // UnknownUntil returns until when a worker without a record may be running a subscription, or zero. That is so after
 // the store was emptied or restored, unless the subscription has had an owner since.
-func (s *State) UnknownUntil(x *Placement) (until time.Time) {
-	if f := s.Fleets.Get(x.Group); f != nil && x.Token <= s.VoidUpTo(x.Group) {
+func (s *State) OwnerUnknownUntil(x *Placement) (until time.Time) {
+	if f := s.Fleets.Get(x.Group); f != nil && x.Token <= s.LastVoidToken(x.Group) {
 		return f.GatherUntil
 	}
 	return until

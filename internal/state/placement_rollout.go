@@ -82,7 +82,7 @@ const (
 func (r *Rollout) Start() time.Time { return cmp.Or(r.FirstDrainAt, r.BeganAt) }
 
 // ForJudgement returns the zero value if r is nil.
-func (r *Rollout) ForJudgement() failures.Rollout {
+func (r *Rollout) ForFailureRules() failures.Rollout {
 	if r == nil {
 		return failures.Rollout{}
 	}
@@ -90,7 +90,7 @@ func (r *Rollout) ForJudgement() failures.Rollout {
 }
 
 // Has reports whether a worker runs the new version. It is false if r is nil.
-func (r *Rollout) Has(p *Peer) bool { return r != nil && r.Includes(p.Version(), p.StartedAt) }
+func (r *Rollout) OnNewVersion(p *Peer) bool { return r != nil && r.Includes(p.Version(), p.StartedAt) }
 
 // Unlabelled is true if the group's workers have no label "version".
 func (r *Rollout) Unlabelled() bool { return r != nil && !r.Since.IsZero() }
@@ -111,7 +111,7 @@ type Rollouts struct {
 }
 
 func newRollouts(family string) Rollouts {
-	t := Rollouts{Table: newTable[Rollout](extension + family)}
+	t := Rollouts{Table: newTable[Rollout](extensionPrefix + family)}
 	t.current = addIndex(&t.Table, func(r *Rollout, keys *table.Keys) {
 		if r.End == "" {
 			keys.Add()
@@ -177,7 +177,7 @@ func (r *Rollout) undoes(before *Rollout) bool {
 func (t *Rollouts) EndedBy(at time.Time) iter.Seq[*Rollout] { return due(&t.Table, t.byEnd, at) }
 
 // Holds reports whether a rollout is of this table, and so of its kind of work.
-func (t *Rollouts) Holds(r *Rollout) bool {
+func (t *Rollouts) Contains(r *Rollout) bool {
 	stored := t.Get(r.name())
 	return stored != nil && stored.Number == r.Number && stored.Version == r.Version
 }
@@ -195,10 +195,10 @@ func (t *Rollouts) AllCurrent() iter.Seq[*Rollout] {
 
 // PutRollout writes a rollout's record. An ended rollout is no longer the current one.
 func (d *Draft) PutRollout(r *Rollout) {
-	d.noteBeginningOrEnd(&d.Rollouts, r)
+	d.trackBeginOrEnd(&d.Rollouts, r)
 	if r.End != "" {
 		put(d, &d.Rollouts.Table, r.Group, nil)
-		d.NoteSample(r)
+		d.RecordSample(r)
 		delete(d.rolloutCursor, r.Group)
 		delete(d.lastSuccess, r.Group)
 	}
@@ -206,18 +206,20 @@ func (d *Draft) PutRollout(r *Rollout) {
 	d.EnqueueGroup(r.Group)
 }
 
-func (p *Peer) openKeys(keys *table.Keys) {
-	if p.Open() {
+func (p *Peer) availableKeys(keys *table.Keys) {
+	if p.IsAvailable() {
 		keys.Add(p.Group, p.Version(), timeKey(p.StartedAt))
 	}
 }
 
-// OpenWith counts a group's Open workers of a version.
-func (t *Peers) OpenWith(group, version string) int { return t.Span(t.byOpen, group, version).Count() }
+// CountAvailableOn counts a group's placed workers of one version that can get work.
+func (t *Peers) CountAvailableOn(group, version string) int {
+	return t.Span(t.byAvailable, group, version).Count()
+}
 
 // MixedOpen reports whether a group's Open workers run several versions.
-func (t *Peers) MixedOpen(group string) bool {
-	open := t.Span(t.byOpen, group)
+func (t *Peers) HasMixedAvailable(group string) bool {
+	open := t.Span(t.byAvailable, group)
 	first, _ := open.First("")
 	version, _ := SplitName(first)
 	_, more := open.First(table.After(version))
@@ -230,14 +232,14 @@ func (t *Peers) Versions(group string) iter.Seq[string] {
 }
 
 // AnyNew reports whether the new version has an Open worker.
-func (t *Peers) AnyNew(r *Rollout) bool {
-	_, found := t.Span(t.byOpen, r.Group, r.Version).First(timeKey(r.Since))
+func (t *Peers) AnyOnNewVersion(r *Rollout) bool {
+	_, found := t.Span(t.byAvailable, r.Group, r.Version).First(timeKey(r.Since))
 	return found
 }
 
 // AnyOld reports whether another version has an Open worker.
-func (t *Peers) AnyOld(r *Rollout) bool {
-	open := t.Span(t.byOpen, r.Group)
+func (t *Peers) AnyOnOldVersion(r *Rollout) bool {
+	open := t.Span(t.byAvailable, r.Group)
 	first, found := open.First("")
 	_, later := open.First(table.After(r.Version))
 	return later || found && first < Name(r.Version, timeKey(r.Since))
@@ -258,7 +260,7 @@ func (d *Draft) SetRolloutCursor(group, name string) {
 func (d *Draft) LastSuccess(r *Rollout) time.Time { return d.lastSuccess[r.Group] }
 
 // NoteSuccess remembers that time.
-func (d *Draft) NoteSuccess(r *Rollout, at time.Time) {
+func (d *Draft) SetLastSuccess(r *Rollout, at time.Time) {
 	if d.lastSuccess == nil {
 		d.lastSuccess = map[string]time.Time{}
 	}

@@ -57,7 +57,7 @@ func (p *Peer) UnlabelledStart() time.Time {
 // Worked reports whether the run counts as time in which the work was done. One that failed or crashed soon after its
 // start does not.
 func (r *Run) Worked() bool {
-	return !r.ReadyAt.IsZero() && (!r.End.Bad() || r.EndedAt.Sub(r.ReadyAt) >= failures.MinProof)
+	return !r.ReadyAt.IsZero() && (!r.End.Bad() || r.EndedAt.Sub(r.ReadyAt) >= failures.MinHealthyRun)
 }
 
 // LeavesGap reports whether the time after the run counts as a gap. It does not after a pause, or if the worker was
@@ -83,8 +83,8 @@ type EntryRuns struct {
 }
 
 // loaded saves memory in a decoded record. Most of its runs have the same worker, and can share their strings.
-func (r *EntryRuns) loaded() {
-	r.Runs = slices.Clone(r.Runs) // without spare capacity
+func (r *EntryRuns) afterLoad() {
+	r.Runs = slices.Clone(r.Runs) // drop the spare capacity
 	for i := 1; i < len(r.Runs); i++ {
 		run := &r.Runs[i]
 		previous := &r.Runs[i-1]
@@ -116,7 +116,7 @@ type Runs struct {
 const RunsKept = 20
 
 func newRuns() Runs {
-	t := Runs{Table: newTable[EntryRuns](extension + "runs")}
+	t := Runs{Table: newTable[EntryRuns](extensionPrefix + "runs")}
 	t.bySubscription = addIndex(&t.Table, func(r *EntryRuns, keys *table.Keys) {
 		for i := range r.Runs {
 			run := &r.Runs[i]
@@ -217,7 +217,7 @@ func (d *Draft) recordRuns() {
 func (d *Draft) DirtyRuns() iter.Seq[string] { return popAll(&d.dirtyRuns) }
 
 // ForgetRuns deletes runs from the history.
-func (d *Draft) ForgetRuns(c Cut) {
+func (d *Draft) ForgetRuns(c Trim) {
 	rest := &EntryRuns{}
 	for _, run := range d.Runs.Get(c.Record).Runs {
 		if !c.covers(run.Group) {

@@ -27,7 +27,7 @@ func (p *Peer) lostSetbackKeys(keys *table.Keys) {
 
 // LostSetbacks looks at the setbacks of a group's stale workers since a time. For each count, it returns the earliest
 // time of one, or zero.
-func (t *Peers) LostSetbacks(group string, since time.Time) (earliest [MaxSetbacks + 1]time.Time) {
+func (t *Peers) SetbacksOfStale(group string, since time.Time) (earliest [MaxSetbacks + 1]time.Time) {
 	if t.IndexLen(t.byLostSetback) == 0 {
 		return earliest
 	}

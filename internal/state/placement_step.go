@@ -62,7 +62,7 @@ func (s *State) StepOfRun(x *Placement) *Step {
 
 // StepOf is StepOfRun, but also spans a handover. An owner that serves without a report has another kind of handler.
 func (s *State) StepOf(x *Placement, now time.Time) *Step {
-	if x.Phase == model.PhaseServing && now.Sub(x.Since) >= failures.MinProof {
+	if x.Phase == model.PhaseServing && now.Sub(x.Since) >= failures.MinHealthyRun {
 		return s.StepOfRun(x)
 	}
 	return s.Checkpoints.Get(x.Name()).Step()
@@ -73,7 +73,7 @@ func (s *Step) Periodic() bool { return s != nil && s.Every > 0 }
 
 // Oversleeps reports whether the next step is over a year away, which its period does not explain. Its handler has
 // probably passed a timestamp as a delay. It is false for nil.
-func (s *Step) Oversleeps(now time.Time) bool {
+func (s *Step) IsDueImplausiblyLate(now time.Time) bool {
 	const year = 366 * 24 * time.Hour
 	return s != nil && s.DueAt.Sub(now) > max(year, s.Every+s.Every/2)
 }
@@ -83,7 +83,7 @@ func (s *Step) LateFrom() time.Time {
 	if !s.Periodic() || s.DueAt.IsZero() {
 		return time.Time{}
 	}
-	if s.SucceededAt.IsZero() { // its duration is unknown
+	if s.SucceededAt.IsZero() { // its duration is unknown, so allow a whole period
 		return s.DueAt.Add(s.Every)
 	}
 	return s.DueAt.Add(s.Took)

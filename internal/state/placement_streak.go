@@ -10,8 +10,8 @@ import (
 )
 
 // Standing returns the subscription's failures beside its present run.
-func (x *Placement) Standing() failures.Standing {
-	return failures.Standing{
+func (x *Placement) FailureStatus() failures.Status {
+	return failures.Status{
 		History: &x.History, Subscription: x.Subscription, Token: x.Token, Serving: x.Phase == model.PhaseServing,
 		Since: x.Since, Version: x.Run.Version, StartedAt: x.Run.StartedAt,
 	}
@@ -35,7 +35,7 @@ type streakIndexes struct {
 
 func (t *Placements) addStreakIndexes() {
 	t.unproved = addIndex(&t.Table, func(x *Placement, keys *table.Keys) {
-		if x.Standing().Unproved() {
+		if x.FailureStatus().Unproved() {
 			keys.Add(x.Group, x.Owner.ID)
 		}
 	})
@@ -75,7 +75,7 @@ func (t *Placements) addStreakIndexes() {
 	})
 	t.bySeverity = addIndex(&t.Table, (*Placement).severityKeys)
 	t.trialCounts = addTally(&t.Table, func(x *Placement, keys *table.Keys) {
-		if id := x.ChargedTo(); id != "" && x.OnTrial() {
+		if id := x.CountsAgainst(); id != "" && x.OnTrial() {
 			keys.Count(x.Blame(), x.Group, id)
 		}
 	})
@@ -92,7 +92,7 @@ func (x *Placement) countSuspect(keys *table.Keys) {
 	}
 	if x.Phase == model.PhaseStarting || x.Phase == model.PhaseServing {
 		next := crashes + 1
-		if x.Streak >= failures.MaxBadRuns && !x.BadRuns[1].Failed { // the next crash displaces that one
+		if x.Streak >= failures.MaxBadRuns && !x.BadRuns[1].Failed {
 			next = crashes
 		}
 		keys.Count(1, x.Group, x.Owner.ID, x.Owner.Incarnation, descending(uint64(next)))
@@ -110,12 +110,12 @@ func (t *Placements) Suspects(group string, p Process) (crashes, subscriptions i
 	if !found {
 		return 0, 0
 	}
-	return int(fromDescending(key)), t.Counted(t.suspectCounts, group, p.ID, p.Incarnation, key)
+	return int(fromDescending(key)), t.Counter(t.suspectCounts, group, p.ID, p.Incarnation, key)
 }
 
 // TrialOn adds up the blame of a worker's subscriptions that are on trial.
-func (t *Placements) TrialOn(group, id string) int {
-	return t.Counted(t.trialCounts, group, id)
+func (t *Placements) BlameOn(group, id string) int {
+	return t.Counter(t.trialCounts, group, id)
 }
 
 func (x *Placement) awaitsTrial() bool {
@@ -164,14 +164,14 @@ func (t *Placements) Unproved(group, id string) iter.Seq[*Placement] {
 
 // NextProofOfSuspect returns when the next suspect on a worker will have lasted for its Proof, or zero.
 func (t *Placements) NextProofOfSuspect(group, id string, now time.Time) (next time.Time) {
-	if t.TrialOn(group, id) == 0 {
+	if t.BlameOn(group, id) == 0 {
 		return next
 	}
 	for x := range t.Unproved(group, id) {
 		if !x.OnTrial() {
 			continue
 		}
-		if at := x.Standing().ProofDue(); at.After(now) && (next.IsZero() || at.Before(next)) {
+		if at := x.FailureStatus().HealthyAt(); at.After(now) && (next.IsZero() || at.Before(next)) {
 			next = at
 		}
 	}
@@ -209,7 +209,7 @@ func (t *Placements) RetryingFrom(group string, from, to time.Time) iter.Seq[*Pl
 }
 
 // StreakGrewAfter reports whether any of a group's streaks has had a bad run after the given time.
-func (t *Placements) StreakGrewAfter(group string, after time.Time) bool {
+func (t *Placements) AnyFailedAfter(group string, after time.Time) bool {
 	_, found := t.Span(t.byLastBadRun, group).First(table.After(timeKey(after)))
 	return found
 }

@@ -35,8 +35,8 @@ const (
 )
 
 func newPlacements() Placements {
-	t := Placements{Table: newTable[Placement](extension + "placement")}
-	table.Hash(&t.Rows)
+	t := Placements{Table: newTable[Placement](extensionPrefix + "placement")}
+	table.EnableHashLookup(&t.Rows)
 	t.byOwner = addIndex(&t.Table, func(x *Placement, keys *table.Keys) {
 		if x.Owned() {
 			keys.Add(x.Group, x.Owner.ID)
@@ -103,7 +103,7 @@ func newPlacements() Placements {
 		}
 	})
 	t.loadCounts = addTally(&t.Table, func(x *Placement, keys *table.Keys) {
-		if id := x.ChargedTo(); id != "" {
+		if id := x.CountsAgainst(); id != "" {
 			keys.Count(1, x.Group, id)
 			keys.Count(x.Weight(), x.Group, id, weight)
 			keys.Count(1, x.Group, id, ofKind, x.Kind())
@@ -123,40 +123,40 @@ func newPlacements() Placements {
 // CountIn counts a group's subscriptions with the given Condition. An empty group selects all groups, and an empty
 // Condition matches any.
 func (t *Placements) CountIn(group string, c Condition) int {
-	return t.Counted(t.conditionCounts, group, string(c))
+	return t.Counter(t.conditionCounts, group, string(c))
 }
 
 // Owned counts a group's subscriptions that have an owner. An empty group selects all groups.
-func (t *Placements) Owned(group string) int { return t.Counted(t.conditionCounts, group, owned) }
+func (t *Placements) Owned(group string) int { return t.Counter(t.conditionCounts, group, owned) }
 
 // InTransition counts a group's subscriptions that are starting, stopping or being prepared.
 func (t *Placements) InTransition(group string) int {
-	return t.Counted(t.conditionCounts, group, inTransition)
+	return t.Counter(t.conditionCounts, group, inTransition)
 }
 
 // Weighed reports whether any of a group's subscriptions has a measured weight.
-func (t *Placements) Weighed(group string) bool {
-	return t.Counted(t.conditionCounts, group, weighed) > 0
+func (t *Placements) HasWeights(group string) bool {
+	return t.Counter(t.conditionCounts, group, weighed) > 0
 }
 
 // Weight adds up the weights of a group's subscriptions.
-func (t *Placements) Weight(group string) int { return t.Counted(t.conditionCounts, group, weight) }
+func (t *Placements) Weight(group string) int { return t.Counter(t.conditionCounts, group, weight) }
 
 // OwnedWeight is Weight for the subscriptions that have an owner.
 func (t *Placements) OwnedWeight(group string) int {
-	return t.Counted(t.conditionCounts, group, ownedWeight)
+	return t.Counter(t.conditionCounts, group, ownedWeight)
 }
 
 // Count counts the subscriptions that a worker serves, is starting, or will get in a handover.
-func (t *Placements) Count(group, id string) int { return t.Counted(t.loadCounts, group, id) }
+func (t *Placements) Count(group, id string) int { return t.Counter(t.loadCounts, group, id) }
 
 // CountOfKind is Count for the subscriptions of one kind.
 func (t *Placements) CountOfKind(group, id, kind string) int {
-	return t.Counted(t.loadCounts, group, id, ofKind, kind)
+	return t.Counter(t.loadCounts, group, id, ofKind, kind)
 }
 
 // Load adds up the weights of the subscriptions in a worker's Count.
-func (t *Placements) Load(group, id string) int { return t.Counted(t.loadCounts, group, id, weight) }
+func (t *Placements) Load(group, id string) int { return t.Counter(t.loadCounts, group, id, weight) }
 
 // ServedBy yields the subscriptions that a worker serves, except the failing ones. The longest run is first.
 func (t *Placements) ServedBy(group, id string) iter.Seq[*Placement] {
@@ -181,7 +181,7 @@ func (t *Placements) ServingSince(group, id string) (since time.Time, found bool
 // ListSize returns the number and the total length of the names that a worker must list in a heartbeat. It includes the
 // subscriptions that the worker is stopping or preparing.
 func (t *Placements) ListSize(group, id string) (names, bytes int) {
-	return t.Counted(t.loadCounts, group, id, listedNames), t.Counted(t.loadCounts, group, id, listedBytes)
+	return t.Counter(t.loadCounts, group, id, listedNames), t.Counter(t.loadCounts, group, id, listedBytes)
 }
 
 // OwnedBy returns the placements of a worker, including those that an earlier process with its instance id still owns.

@@ -40,10 +40,10 @@ func (w *PlacedWorker) SameOffer(o *PlacedWorker) bool {
 func (p *Peer) Placed() bool { return p != nil && p.Placement != nil && (!p.Gone() || p.Leaving()) }
 
 // Open is true for a healthy peer that sends can_serve, and is not cordoned.
-func (p *Peer) Open() bool { return p.Placed() && !p.Gone() && p.Cordon == nil }
+func (p *Peer) IsAvailable() bool { return p.Placed() && !p.Gone() && p.Cordon == nil }
 
 // Eligible reports whether the service may give the peer more subscriptions.
-func (p *Peer) Eligible() bool { return p.Open() && p.Stuck == nil }
+func (p *Peer) Eligible() bool { return p.IsAvailable() && p.Stuck == nil }
 
 // Cordon is an operator's order that a worker hands over its subscriptions, and gets no others.
 type Cordon struct {
@@ -66,23 +66,23 @@ func (p *Peer) Runs(sub string) bool {
 func (p *Peer) Version() string { return p.Labels[model.VersionLabel] }
 
 // Workers counts a group's peers that take their work from the service and may still be running.
-func (t *Peers) Workers(group string) int { return t.Counted(t.workerCounts, group, living) }
+func (t *Peers) Workers(group string) int { return t.Counter(t.workerCounts, group, living) }
 
 // Cordoned counts a group's healthy workers that are cordoned.
-func (t *Peers) Cordoned(group string) int { return t.Counted(t.workerCounts, group, cordoned) }
+func (t *Peers) Cordoned(group string) int { return t.Counter(t.workerCounts, group, cordoned) }
 
 // Sharing returns how many workers share a group's load, for computing a mean. It is at least 1.
-func (t *Peers) Sharing(group string) int { return max(1, t.Workers(group)-t.Cordoned(group)) }
+func (t *Peers) CountSharingLoad(group string) int { return max(1, t.Workers(group)-t.Cordoned(group)) }
 
 // Places adds up the capacities of a group's healthy workers that are not cordoned.
-func (t *Peers) Places(group string) int { return t.Counted(t.workerCounts, group, places) }
+func (t *Peers) TotalCapacity(group string) int { return t.Counter(t.workerCounts, group, places) }
 
 // Capacities yields each capacity among those workers, the largest first, with the number of workers that have it.
 func (t *Peers) Capacities(group string) iter.Seq2[int, int] {
 	return func(yield func(capacity, workers int) bool) {
 		for key := range t.CountedKeys(t.workerCounts).Under(group, sized).From("") {
 			capacity := int(fromDescending(key))
-			if !yield(capacity, t.Counted(t.workerCounts, group, sized, key)) {
+			if !yield(capacity, t.Counter(t.workerCounts, group, sized, key)) {
 				return
 			}
 		}
@@ -91,8 +91,8 @@ func (t *Peers) Capacities(group string) iter.Seq2[int, int] {
 
 // Choosers counts a group's healthy peers that pick their subscriptions themselves, instead of letting the service
 // choose.
-func (t *Peers) Choosers(group string) int {
-	return t.CountWithStatus(group, model.StatusHealthy) - t.Counted(t.workerCounts, group, healthy)
+func (t *Peers) CountHealthyWatched(group string) int {
+	return t.CountWithStatus(group, model.StatusHealthy) - t.Counter(t.workerCounts, group, healthy)
 }
 
 // DifferentOffers counts the different can_serve lists of a group's healthy workers.
@@ -101,7 +101,7 @@ func (t *Peers) DifferentOffers(group string) int {
 }
 
 // Mixed reports whether a group's workers run several software versions.
-func (t *Peers) Mixed(group string) bool {
+func (t *Peers) HasMixedVersions(group string) bool {
 	return t.CountedKeys(t.workerCounts).Under(group, versions).Count() > 1
 }
 
@@ -136,23 +136,23 @@ const full = "full"
 const loadDigits = 10
 
 // burden is what a worker is charged with: see Placements.Count and Placements.Load.
-type burden struct{ count, load int }
+type workerLoad struct{ count, load int }
 
-func (s *State) burdenOf(group, id string) burden {
-	return burden{s.Placements.Count(group, id), s.Placements.Load(group, id)}
+func (s *State) workerLoadOf(group, id string) workerLoad {
+	return workerLoad{s.Placements.Count(group, id), s.Placements.Load(group, id)}
 }
 
 // burdenOn returns what the subscription adds to the burden of a worker.
-func (x *Placement) burdenOn(id string) burden {
-	if x.ChargedTo() != id {
-		return burden{}
+func (x *Placement) loadOn(id string) workerLoad {
+	if x.CountsAgainst() != id {
+		return workerLoad{}
 	}
-	return burden{1, x.Weight()}
+	return workerLoad{1, x.Weight()}
 }
 
 // loadKeys generates the index keys that sort a worker by its load. The first is for rebalancing. The others are for
 // choosing an owner from a pool while the worker has free capacity, and otherwise for making room.
-func (s *State) loadKeys(p *Peer, b burden, list func(string)) {
+func (s *State) loadKeys(p *Peer, b workerLoad, list func(string)) {
 	if !p.Eligible() {
 		return
 	}
@@ -164,11 +164,11 @@ func (s *State) loadKeys(p *Peer, b burden, list func(string)) {
 	}
 	place := Name(p.Version(), load, p.ID)
 	list(Name(p.Group, p.Placement.OfferID, place))
-	s.Offers.LookUp(p.Group, p.Placement.OfferID).openKeys(place, list)
+	s.Offers.LookUp(p.Group, p.Placement.OfferID).openRangeKeys(place, list)
 }
 
 // openKeys generates a worker's keys in the pools of its offer's open ranges. o may be nil.
-func (o *Offer) openKeys(place string, list func(string)) {
+func (o *Offer) openRangeKeys(place string, list func(string)) {
 	if o == nil {
 		return
 	}
@@ -180,14 +180,14 @@ func (o *Offer) openKeys(place string, list func(string)) {
 // indexOffer is needed because an offer's record may be written or loaded after those of its workers.
 func (s *State) indexOffer(name string, old, o *Offer) {
 	for _, place := range slices.Collect(table.SpanOf(&s.workersByLoad).Under(SplitName(name)).From("")) {
-		old.openKeys(place, s.workersByLoad.Delete)
-		o.openKeys(place, s.workersByLoad.Insert)
+		old.openRangeKeys(place, s.workersByLoad.Delete)
+		o.openRangeKeys(place, s.workersByLoad.Insert)
 	}
 }
 
 func (s *State) indexWorker(name string, old, p *Peer) {
 	if old.Eligible() || p.Eligible() {
-		b := s.burdenOf(SplitName(name))
+		b := s.workerLoadOf(SplitName(name))
 		s.loadKeys(old, b, s.workersByLoad.Delete)
 		s.loadKeys(p, b, s.workersByLoad.Insert)
 	}
@@ -199,21 +199,21 @@ func (s *State) indexPlacement(_ string, old, x *Placement) {
 		s.indexGroup(group)
 	}
 	s.indexRowOfPlacement(old, x)
-	for _, id := range slices.Compact([]string{old.ChargedTo(), x.ChargedTo()}) {
+	for _, id := range slices.Compact([]string{old.CountsAgainst(), x.CountsAgainst()}) {
 		if id != "" {
-			s.reseat(group, id, old.burdenOn(id), x.burdenOn(id))
+			s.reindexLoad(group, id, old.loadOn(id), x.loadOn(id))
 		}
 	}
 }
 
 // reseat updates a worker's index keys after one subscription's part of its burden has changed.
-func (s *State) reseat(group, id string, oldPart, newPart burden) {
+func (s *State) reindexLoad(group, id string, oldPart, newPart workerLoad) {
 	if oldPart == newPart {
 		return
 	}
 	p := s.Peers.Get(Name(group, id))
-	now := s.burdenOf(group, id)
-	before := burden{now.count - newPart.count + oldPart.count, now.load - newPart.load + oldPart.load}
+	now := s.workerLoadOf(group, id)
+	before := workerLoad{now.count - newPart.count + oldPart.count, now.load - newPart.load + oldPart.load}
 	s.loadKeys(p, before, s.workersByLoad.Delete)
 	s.loadKeys(p, now, s.workersByLoad.Insert)
 }
@@ -268,7 +268,7 @@ func (s *State) LeastLoad(group string) int {
 // WorkersByLoad yields a group's eligible workers. The most loaded one is first.
 func (s *State) WorkersByLoad(group string) iter.Seq[*Peer] {
 	return func(yield func(*Peer) bool) {
-		for key := range table.SpanOf(&s.workersByLoad).Under(group, "").Down("~") {
+		for key := range table.SpanOf(&s.workersByLoad).Under(group, "").Descending("~") {
 			if !yield(s.workerAt(group, key)) {
 				return
 			}
@@ -277,7 +277,7 @@ func (s *State) WorkersByLoad(group string) iter.Seq[*Peer] {
 }
 
 // Replaced is a process that still owned subscriptions, and could be reached, after a new one took its instance id.
-type Replaced struct {
+type ReplacedProcess struct {
 	Incarnation string `json:"incarnation"`
 	// Revision is the revision at which the replaced process's subscription list became empty.
 	Revision uint64 `json:"revision"`
@@ -290,7 +290,7 @@ type Replaced struct {
 }
 
 // FindReplaced looks up an element of p.Replaced. It returns nil for the current incarnation, and if p is nil.
-func (p *Peer) FindReplaced(incarnation string) *Replaced {
+func (p *Peer) FindReplaced(incarnation string) *ReplacedProcess {
 	if p == nil || p.Incarnation == incarnation {
 		return nil
 	}

@@ -10,7 +10,7 @@ import (
 
 // Every kind of record that was added after the first version has this key prefix, although it is not secret. The first
 // version refuses to load unknown keys, except under "secret/". So the prefix keeps rollbacks working.
-const extension = "secret/"
+const extensionPrefix = "secret/"
 
 // Workload is a group's declaration of the subscriptions that should run, and of how they are placed.
 type Workload struct {
@@ -29,7 +29,7 @@ type namesTable[R any] struct {
 }
 
 func newNamesTable[R any](family string, of func(*R) (group string, patterns []string)) namesTable[R] {
-	t := namesTable[R]{Table: newTable[R](extension + family)}
+	t := namesTable[R]{Table: newTable[R](extensionPrefix + family)}
 	t.bySubscription = addIndex(&t.Table, func(r *R, keys *table.Keys) {
 		group, patterns := of(r)
 		for _, name := range ranges.Expand(patterns) {

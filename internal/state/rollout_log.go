@@ -94,7 +94,7 @@ func WithGap(gaps []WorkGap, gap WorkGap) (_ []WorkGap, changed bool) {
 }
 
 // Longest returns the length of the first gap, or 0.
-func Longest(gaps []WorkGap) time.Duration {
+func LongestGap(gaps []WorkGap) time.Duration {
 	if len(gaps) == 0 {
 		return 0
 	}
@@ -143,7 +143,7 @@ func (d *Draft) editLog(r *Rollout, l *RolloutLog) {
 }
 
 // NoteSample adds the group's present Segments to a rollout's log, if they have changed.
-func (d *Draft) NoteSample(r *Rollout) {
+func (d *Draft) RecordSample(r *Rollout) {
 	l := d.NewestLog(r)
 	next := Sample{Segments: d.Segments(r.Group, r), At: d.Now.UnixMilli(), Crashes: count32(l.CrashCount)}
 	if next.repeats(l.Samples) {
@@ -154,7 +154,7 @@ func (d *Draft) NoteSample(r *Rollout) {
 }
 
 // NoteGap adds a gap to a rollout's log, if it is among the longest.
-func (d *Draft) NoteGap(r *Rollout, gap WorkGap) {
+func (d *Draft) RecordGap(r *Rollout, gap WorkGap) {
 	l := d.NewestLog(r)
 	if gaps, changed := WithGap(l.Gaps, gap); changed {
 		l.Gaps = gaps
@@ -163,7 +163,7 @@ func (d *Draft) NoteGap(r *Rollout, gap WorkGap) {
 }
 
 // NotePrelude samples a group without a rollout while it has orphans, because a deploy may stop the old workers first.
-func (d *Draft) NotePrelude(group string) {
+func (d *Draft) SampleBeforeRollout(group string) {
 	if d.Peers.Orphaned(group) == 0 {
 		delete(d.preludes, group)
 		return
@@ -175,13 +175,13 @@ func (d *Draft) NotePrelude(group string) {
 }
 
 // AdoptPrelude begins the log of a new rollout with its group's prelude.
-func (d *Draft) AdoptPrelude(r *Rollout) {
+func (d *Draft) AdoptEarlySamples(r *Rollout) {
 	d.editLog(r, &RolloutLog{Group: r.Group, Number: r.Number, Samples: d.preludes[r.Group]})
 	delete(d.preludes, r.Group)
 }
 
 // NoteCrash adds a crash of the new version to a rollout's log.
-func (d *Draft) NoteCrash(r *Rollout, crash *Crash) {
+func (d *Draft) RecordCrash(r *Rollout, crash *Crash) {
 	l := d.NewestLog(r)
 	l.CrashCount++
 	l.Crashes = slices.Concat(l.Crashes[max(len(l.Crashes)+1-maxCrashes, 0):], []Crash{*crash})
@@ -197,8 +197,8 @@ func (d *Draft) WithdrawCrash(r *Rollout, of model.Process) {
 }
 
 // noteBeginningOrEnd must be called before a rollout is written to its table.
-func (d *Draft) noteBeginningOrEnd(t *Rollouts, r *Rollout) {
-	if r.End != "" || !t.Holds(r) {
+func (d *Draft) trackBeginOrEnd(t *Rollouts, r *Rollout) {
+	if r.End != "" || !t.Contains(r) {
 		d.BegunOrEnded = append(d.BegunOrEnded, r)
 	}
 }

@@ -126,9 +126,9 @@ func (s *State) Row(group, sub string) Row {
 
 func (s *State) undeclaredRow(group, sub string) Row {
 	switch {
-	case s.Peers.HasChosenRun(group, sub):
+	case s.Peers.HasWatchedRunner(group, sub):
 		return s.runningRow(group, sub)
-	case !s.Peers.hasChosen(group, sub, chosenLeft):
+	case !s.Peers.hasWatchedRelation(group, sub, watchedLeft):
 		return NoRow
 	case s.PeerAlarms.IsOrphaned(group, sub):
 		return RowUnserved
@@ -141,11 +141,11 @@ func (s *State) runningRow(group, sub string) Row {
 	switch {
 	case s.Stalls.Any(group, sub):
 		return RowStalled
-	case !s.Peers.HasChosenRun(group, sub):
+	case !s.Peers.HasWatchedRunner(group, sub):
 		return RowRunning
-	case !s.Peers.hasChosen(group, sub, chosenServed):
+	case !s.Peers.hasWatchedRelation(group, sub, watchedRunning):
 		return RowHandingOver
-	case s.Crashes.Of(group, sub).Interrupts():
+	case s.Crashes.Of(group, sub).InterruptsWork():
 		return RowCrashLoop
 	}
 	return RowRunning
@@ -229,19 +229,19 @@ func (s *State) indexRowOfPlacement(old, x *Placement) {
 		return
 	}
 	x = cmp.Or(x, old)
-	if s.Peers.choosing(x.Group) > 0 || s.Stalls.Len() > 0 {
+	if s.Peers.countWatchedPeers(x.Group) > 0 || s.Stalls.Len() > 0 {
 		s.indexRows(x.Group, x.Subscription)
 	}
 }
 
 func (s *State) indexRowsOfPeer(old, p *Peer) {
-	if !old.ChoosesItsWork() && !p.ChoosesItsWork() {
+	if !old.IsWatched() && !p.IsWatched() {
 		return
 	}
-	old, p = narrowToChanged(old, p)
+	old, p = stripUnchangedOrphans(old, p)
 	var changed []string
-	for _, how := range []string{chosenServed, chosenLeaving, chosenLeft} {
-		changed = append(changed, difference(old.chosen(how), p.chosen(how))...)
+	for _, how := range []string{watchedRunning, watchedDraining, watchedLeft} {
+		changed = append(changed, difference(old.watchedSubscriptions(how), p.watchedSubscriptions(how))...)
 	}
 	slices.Sort(changed)
 	s.indexRows(cmp.Or(p, old).Group, slices.Compact(changed)...)

@@ -16,7 +16,7 @@ import (
 const keyCheck = "key-check"
 
 // resealing is the work of writing all secrets again after a change of the key.
-type resealing struct {
+type keyRotation struct {
 	// target is the id of the key for which UseKeys has queued that work.
 	target string
 	// unsealed has a function for each record that is still to be written.
@@ -33,21 +33,21 @@ func (d *Draft) UseKeys(keys seal.Keys) {
 	d.target = keys.ID()
 	exposed := d.keysInUse[seal.None] && d.target != seal.None
 	d.keysInUse[d.target] = true
-	if len(d.keysInUse) == 1 && d.checkedKey() == d.target {
+	if len(d.keysInUse) == 1 && d.recordedKeyID() == d.target {
 		return
 	}
 	d.keysInUse = map[string]bool{d.target: true}
 	d.unfinished = true
 	d.unsealed = nil
 	for _, t := range d.tables() {
-		d.unsealed = append(d.unsealed, rewrites(d, t)...)
+		d.unsealed = append(d.unsealed, secretRewriters(d, t)...)
 	}
-	if exposed { // older backups have it in clear, so the next login creates another
+	if exposed { // older backups have the session key unencrypted, so the next login creates a new one
 		d.PutSecret(SessionKey, nil)
 	}
 }
 
-func (d *Draft) checkedKey() string {
+func (d *Draft) recordedKeyID() string {
 	if r := d.Secrets.Get(keyCheck); r != nil {
 		return string(r.Secret)
 	}
@@ -68,7 +68,7 @@ func (d *Draft) Resealed() bool { return d.unfinished && len(d.unsealed) == 0 }
 // EndResealing records that all secrets have the current key, in the audit too. replica has read the key file.
 func (d *Draft) EndResealing(replica string) {
 	d.unfinished = false
-	if old := d.checkedKey(); old != d.target {
+	if old := d.recordedKeyID(); old != d.target {
 		d.PutAudit(&model.Author{Address: replica, Via: model.ViaFile, Action: "key.change"}, "", []model.Change{{
 			Kind: "encryption", Name: "secret-key-file",
 			Before: fmt.Appendf(nil, `{"key_id":%q}`, old), After: fmt.Appendf(nil, `{"key_id":%q}`, d.target),
@@ -116,11 +116,11 @@ func DropUnreadable(records map[string][]byte, keys seal.Keys) map[string]int {
 	for stored, value := range records {
 		if _, err := keys.Open(stored, value); errors.Is(err, seal.ErrKey) {
 			delete(records, stored)
-			family, _, _ := strings.Cut(strings.TrimPrefix(stored, extension), "/")
+			family, _, _ := strings.Cut(strings.TrimPrefix(stored, extensionPrefix), "/")
 			dropped[family]++
 		}
 	}
-	if s := New(); dropped[s.Webhooks.Family()] > 0 { // no rule would empty their queues
+	if s := New(); dropped[s.Webhooks.Family()] > 0 { // no rule would empty the queues of the dropped webhooks
 		queues := s.Unsent.Family() + "/"
 		maps.DeleteFunc(records, func(stored string, _ []byte) bool { return strings.HasPrefix(stored, queues) })
 	}
@@ -134,7 +134,7 @@ func ForgetSessions(records map[string][]byte) {
 }
 
 // rewrites returns a function for each record with a secret. It writes the record as it is by then.
-func rewrites(d *Draft, t *anyTable) (all []func()) {
+func secretRewriters(d *Draft, t *anyTable) (all []func()) {
 	if t.holdsSecret == nil {
 		return nil
 	}

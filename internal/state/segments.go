@@ -28,12 +28,12 @@ func (g Segments) Down() int32 { return g.WithoutWorker + g.Faulty }
 // Segments divides a group's subscriptions for a rollout, which may be nil.
 func (s *State) Segments(group string, r *Rollout) Segments {
 	t := s.Tally(group)
-	moving := s.Placements.Counted(s.Placements.conditionCounts, group, changingOwner)
+	moving := s.Placements.Counter(s.Placements.conditionCounts, group, changingOwner)
 	running := t[RowRunning]
 	var onNew int
 	var roundedOff float64
 	if r != nil {
-		share := s.NewShare(r)
+		share := s.NewVersionShare(r)
 		onNew = int(math.Round(share * float64(running)))
 		if running > 1 && share > 0 && share < 1 { // neither version vanishes by rounding
 			onNew = min(max(onNew, 1), running-1)
@@ -62,14 +62,14 @@ func count32(n int) int32 { return int32(min(max(n, 0), math.MaxInt32)) }
 
 // NewShare returns which part of a group's sound runs is on a rollout's version. So a subscription that workers of both
 // versions share counts partly for each. The time is bounded, unless the workers have no label.
-func (s *State) NewShare(r *Rollout) float64 {
+func (s *State) NewVersionShare(r *Rollout) float64 {
 	count := func(key ...string) int {
-		return s.Peers.Counted(s.Peers.conditionCounts, key...) +
-			s.Placements.Counted(s.Placements.conditionCounts, key...)
+		return s.Peers.Counter(s.Peers.conditionCounts, key...) +
+			s.Placements.Counter(s.Placements.conditionCounts, key...)
 	}
 	onNew := 0
 	if r.Unlabelled() {
-		for key := range s.Peers.Span(s.Peers.byOpen, r.Group, "").From(timeKey(r.Since)) {
+		for key := range s.Peers.Span(s.Peers.byAvailable, r.Group, "").From(timeKey(r.Since)) {
 			_, p := s.Peers.ReadSortKey(key)
 			onNew += s.Placements.Span(s.Placements.byServing, r.Group, p.ID).Count()
 		}
@@ -97,7 +97,7 @@ func (s *State) faultyRuns(r *Rollout) (all, onNew float64) {
 		seen[sub] = true
 		for name := range s.Peers.ServedBy(r.Group, sub) {
 			all++
-			if r.Has(s.Peers.Get(name)) {
+			if r.OnNewVersion(s.Peers.Get(name)) {
 				onNew++
 			}
 		}

@@ -24,7 +24,7 @@ type State struct {
 	Crashes     CrashStreaks
 	Refusals    Refusals
 	BusOutages  BusOutages
-	BusTroubles BusTroubles
+	BusAlarms   BusAlarms
 	Suspensions Suspensions
 	ClaimTables
 	Events      Events
@@ -71,9 +71,9 @@ type PlacementTables struct {
 	Stalls      Stalls
 	Runs        Runs
 	Checkpoints Checkpoints
-	Formers     Formers
+	Formers     FormerCheckpoints
 	// EarlierFormers are those that a later loss with the same cause has superseded.
-	EarlierFormers Formers
+	EarlierFormers FormerCheckpoints
 
 	CheckpointAlarms CheckpointAlarms
 }
@@ -105,10 +105,10 @@ func New() State {
 		Secrets: newSecrets(), codec: table.NewCodec(),
 		Terms: newTermLog(), Audit: newAudit(), Logouts: newLogoutLog(), PeerAlarms: newPeerAlarms(),
 		StoreAlarms: newStoreAlarms(), Refusals: newRefusals(), BusOutages: newBusOutages(),
-		BusTroubles: newBusTroubles(), Suspensions: newSuspensions(),
+		BusAlarms: newBusAlarms(), Suspensions: newSuspensions(),
 		Credentials: newCredentials(), keysInUse: map[string]bool{}, Features: newFeatureLog(), featuresChanged: true,
 		JournalCuts: newJournalCuts(), Crashes: newCrashStreaks(), WatchedTables: newWatchedTables(),
-		RolloutLogs: newTable[RolloutLog](extension + "rollout-log"),
+		RolloutLogs: newTable[RolloutLog](extensionPrefix + "rollout-log"),
 		PlacementTables: PlacementTables{
 			Workloads: newWorkloads(), Offers: newOffers(), Placements: newPlacements(), Fleets: newFleets(),
 			Stalls: newStalls(), Runs: newRuns(), Members: newMembers(), Rollouts: newRollouts("rollout"),
@@ -124,7 +124,7 @@ func New() State {
 			Withheld: newWithheld(),
 		},
 	}
-	s.listFeatures()
+	s.registerFeatures()
 	return s
 }
 
@@ -138,7 +138,7 @@ func (s *State) tables() []*anyTable {
 		&s.Workloads.anyTable, &s.Offers.anyTable, &s.Placements.anyTable, &s.Fleets.anyTable,
 		&s.Stalls.anyTable, &s.Runs.anyTable, &s.Terms.anyTable, &s.Members.anyTable,
 		&s.StoreAlarms.anyTable, &s.Refusals.anyTable, &s.BusOutages.anyTable, &s.Crashes.anyTable,
-		&s.BusTroubles.anyTable, &s.Suspensions.anyTable,
+		&s.BusAlarms.anyTable, &s.Suspensions.anyTable,
 		&s.Audit.anyTable, &s.Logouts.anyTable, &s.Credentials.anyTable, &s.Rollouts.anyTable,
 		&s.Features.anyTable, &s.PeerAlarms.anyTable, &s.Checkpoints.anyTable, &s.JournalCuts.anyTable,
 		&s.Formers.anyTable, &s.EarlierFormers.anyTable, &s.CheckpointAlarms.anyTable,
@@ -220,7 +220,7 @@ func (s *State) decodeRecord(t *anyTable, stored, name string, sealed []byte) (a
 // Records yields all records as a store has them.
 func (s *State) Records() iter.Seq2[string, []byte] {
 	return func(yield func(string, []byte) bool) {
-		own := table.NewCodec() // the ledger's writer must not wait for the shared one
+		own := table.NewCodec() // a separate codec, so that the ledger's writer never waits for this loop
 		for _, t := range s.tables() {
 			if !encodeRows(t, own, s.Keys, yield) {
 				return

@@ -18,7 +18,9 @@ type Suspensions struct{ Table[*Suspension] }
 
 const suspensionName = "current"
 
-func newSuspensions() Suspensions { return Suspensions{newTable[Suspension](extension + "suspension")} }
+func newSuspensions() Suspensions {
+	return Suspensions{newTable[Suspension](extensionPrefix + "suspension")}
+}
 
 // Current returns the record, or nil.
 func (t *Suspensions) Current() *Suspension { return t.Get(suspensionName) }

@@ -103,13 +103,13 @@ func (t *Assignments) Of(group, subscription string) iter.Seq[string] {
 func (t *Assignments) CountFor(group, id string) int { return t.Span(t.byTarget, group, id).Count() }
 
 // EndedSubscriptions counts the subscriptions in all ended assignments.
-func (t *Assignments) EndedSubscriptions() int { return t.Counted(t.endedCounts, "subscriptions") }
+func (t *Assignments) EndedSubscriptions() int { return t.Counter(t.endedCounts, "subscriptions") }
 
 // Open counts the assignments that their targets may still accept.
 func (t *Assignments) Open() int { return t.Len() - t.Ended() }
 
 // Ended counts the assignments that are no longer open.
-func (t *Assignments) Ended() int { return t.Counted(t.endedCounts) }
+func (t *Assignments) Ended() int { return t.Counter(t.endedCounts) }
 
 // OldestEnded returns the assignment that ended first, or nil.
 func (t *Assignments) OldestEnded() *Assignment { return firstRecord(&t.Table, t.byEnd) }

@@ -99,10 +99,10 @@ func (t *Claims) ByID(id string) *Claim {
 }
 
 // Active counts the active claims.
-func (t *Claims) Active() int { return t.Counted(t.activeCounts) }
+func (t *Claims) Active() int { return t.Counter(t.activeCounts) }
 
 // ActiveIn counts the active claims of a group ("" for all).
-func (t *Claims) ActiveIn(group string) int { return t.Counted(t.activeCounts, group) }
+func (t *Claims) ActiveIn(group string) int { return t.Counter(t.activeCounts, group) }
 
 // Ended counts the claims that are no longer active.
 func (t *Claims) Ended() int { return t.Len() - t.Active() }

@@ -9,7 +9,7 @@ import (
 
 // Gap is a range of ledger entry numbers that a new leader skipped, so this store has never used them. A worker can
 // know such a number only if the store was restored from a backup, and has lost entries.
-type Gap struct {
+type SkippedRange struct {
 	// LastStored is the number of the newest ledger entry that the new leader found in the store. The skipped numbers
 	// start at LastStored + 1.
 	LastStored uint64 `json:"after"`
@@ -20,7 +20,7 @@ type Gap struct {
 
 // Terms lists the entry numbers that each recent leader skipped when it took over, oldest leader first.
 type Terms struct {
-	Gaps []Gap `json:"gaps"`
+	Gaps []SkippedRange `json:"gaps"`
 	// BeganAt is when the newest leader wrote its first entry, or zero.
 	BeganAt time.Time `json:"began_at,omitzero"`
 	// VoidTokens is as in Fleet, for all groups. `coordsvc store restore` sets it to the LastSkipped of its gap.
@@ -35,7 +35,7 @@ const (
 	keptTerms = 64
 )
 
-func newTermLog() TermLog { return TermLog{newTable[Terms](extension + "terms")} }
+func newTermLog() TermLog { return TermLog{newTable[Terms](extensionPrefix + "terms")} }
 
 func (t *TermLog) record() Terms {
 	if r := t.Get(termsName); r != nil {
@@ -44,7 +44,7 @@ func (t *TermLog) record() Terms {
 	return Terms{}
 }
 
-func (t *TermLog) gaps() []Gap { return t.record().Gaps }
+func (t *TermLog) gaps() []SkippedRange { return t.record().Gaps }
 
 // LastSkipped returns the highest entry number that the current leader skipped when it took over. All its own entries
 // have higher numbers.
@@ -68,17 +68,17 @@ func (t *TermLog) FollowsRestore() bool {
 
 // Inherited reports whether the given fencing token was issued before the last failover. Such a token is unsafe for new
 // work, because the store might have been restored from a backup.
-func (t *TermLog) Inherited(token uint64) bool { return token <= t.LastSkipped() }
+func (t *TermLog) IsFromEarlierTerm(token uint64) bool { return token <= t.LastSkipped() }
 
 // GapOf returns the range of skipped ledger entry numbers that contains the given number. found is false if the number
 // was not skipped.
-func (t *TermLog) GapOf(number uint64) (gap Gap, found bool) {
+func (t *TermLog) GapOf(number uint64) (gap SkippedRange, found bool) {
 	for _, g := range slices.Backward(t.gaps()) {
 		if number > g.LastStored {
 			return g, number <= g.LastSkipped
 		}
 	}
-	return Gap{}, false
+	return SkippedRange{}, false
 }
 
 // NewestEntry returns the number of the newest ledger entry in the store. It differs from State.Number only after a
@@ -92,7 +92,7 @@ func (s *State) NewestEntry() uint64 {
 
 // BeginTerm records which entry numbers a new leader skips. It changes only the state in memory, and RecordTerm stores
 // it.
-func (d *Draft) BeginTerm(g Gap) {
+func (d *Draft) BeginTerm(g SkippedRange) {
 	old := d.Terms.record()
 	kept := old.Gaps[max(0, len(old.Gaps)-keptTerms+1):]
 	terms := &Terms{Gaps: append(slices.Clone(kept), g), VoidTokens: old.VoidTokens}
@@ -101,7 +101,7 @@ func (d *Draft) BeginTerm(g Gap) {
 
 // AddGap records a range of skipped entry numbers in the encoded records of a store. Copying a store uses it, because
 // the destination continues with higher numbers than the source. restored is true if the source is a backup.
-func AddGap(records map[string][]byte, g Gap, restored bool) error {
+func AddGap(records map[string][]byte, g SkippedRange, restored bool) error {
 	d := Draft{State: New()}
 	stored := d.Terms.StoredKey(termsName)
 	if value, exists := records[stored]; exists {

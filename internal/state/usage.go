@@ -68,11 +68,11 @@ func (a *Usage) add(to model.UsageKey, more int) {
 
 // replace books the difference between two versions of a record. Either may be nil.
 func (a *Usage) replace(old, written any) {
-	b := bill(make([]item, 0, 4)).with(old)
+	b := costs(make([]costItem, 0, 4)).plusRecord(old)
 	for i := range b {
 		b[i].amount = -b[i].amount
 	}
-	for _, it := range b.with(written) {
+	for _, it := range b.plusRecord(written) {
 		if it.amount != 0 { // most writes change no amount
 			a.add(it.key, it.amount)
 		}
@@ -80,14 +80,14 @@ func (a *Usage) replace(old, written any) {
 }
 
 // bill has at most one item for each key.
-type bill []item
+type costs []costItem
 
-type item struct {
+type costItem struct {
 	key    model.UsageKey
 	amount int
 }
 
-func (b bill) plus(group string, r model.Resource, amount int) bill {
+func (b costs) plus(group string, r model.Resource, amount int) costs {
 	key := model.UsageKey{Group: group, Resource: r}
 	for i := range slices.Backward(b) {
 		if b[i].key == key {
@@ -95,5 +95,5 @@ func (b bill) plus(group string, r model.Resource, amount int) bill {
 			return b
 		}
 	}
-	return append(b, item{key, amount})
+	return append(b, costItem{key, amount})
 }

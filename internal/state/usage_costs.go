@@ -19,7 +19,7 @@ const (
 )
 
 // with adds what a record costs its group.
-func (b bill) with(record any) bill {
+func (b costs) plusRecord(record any) costs {
 	const memory = model.ResourceMemory
 	switch r := record.(type) {
 	case *Peer:
@@ -45,7 +45,7 @@ func (b bill) with(record any) bill {
 		return b.withNames(r.Group, 1).plus(r.Group, memory, len(r.Config))
 	case *Checkpoint:
 		return b.plus(r.Group, model.ResourceCheckpoints, 1).plus(r.Group, memory, r.bytes())
-	case *Former:
+	case *FormerCheckpoint:
 		return b.plus(r.Group, memory, r.bytes())
 	case *Election:
 		return b.plus(r.Group, model.ResourceElections, 1).plus(r.Group, memory, plainBytes)
@@ -82,7 +82,7 @@ func (b bill) with(record any) bill {
 	return b
 }
 
-func (b bill) withNames(group string, n int) bill {
+func (b costs) withNames(group string, n int) costs {
 	return b.plus(group, model.ResourceNames, n).plus(group, model.ResourceMemory, n*nameBytes)
 }
 
@@ -105,4 +105,4 @@ func (c *Checkpoint) bytes() int {
 	return nameBytes + len(c.Value) + stepBytes + len(c.StoredStep.Error)
 }
 
-func (f *Former) bytes() int { return 2*nameBytes + len(f.Value) }
+func (f *FormerCheckpoint) bytes() int { return 2*nameBytes + len(f.Value) }

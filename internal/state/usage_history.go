@@ -50,9 +50,9 @@ func (h History) nameAt(position int) string {
 }
 
 // Cut is a part of a History that must go: what one group has in a record, or the whole record.
-type Cut struct {
+type Trim struct {
 	Record, Group string
 	Whole         bool
 }
 
-func (c Cut) covers(group string) bool { return c.Whole || c.Group == group }
+func (c Trim) covers(group string) bool { return c.Whole || c.Group == group }

@@ -24,7 +24,7 @@ type WatchedRuns struct {
 }
 
 func newWatchedRuns() WatchedRuns {
-	t := WatchedRuns{Table: newTable[EntryRunSets](extension + "watched-runs")}
+	t := WatchedRuns{Table: newTable[EntryRunSets](extensionPrefix + "watched-runs")}
 	t.bySubscription = addIndex(&t.Table, func(r *EntryRunSets, keys *table.Keys) {
 		for i := range r.Sets {
 			for _, sub := range r.Sets[i].Subscriptions {
@@ -45,7 +45,7 @@ func (t *WatchedRuns) History() History { return History{rows: &t.Rows, byGroup:
 
 // recordsOf yields the names of the records with a run of a subscription, the newest first.
 func (t *WatchedRuns) recordsOf(group, sub string) iter.Seq[string] {
-	return t.Span(t.bySubscription, group, sub).Down("\xff")
+	return t.Span(t.bySubscription, group, sub).Descending("\xff")
 }
 
 // newestSuperseded returns the name of a subscription's newest record that has RunsKept newer ones, or "".
@@ -72,7 +72,7 @@ func (t *WatchedRuns) Superseded(name string) bool {
 // Newest yields the sets of a group, each with the name of its record, the newest first.
 func (t *WatchedRuns) Newest(group string) iter.Seq2[string, *RunSet] {
 	return func(yield func(string, *RunSet) bool) {
-		for name := range t.Span(t.byGroup, group).Down("\xff") {
+		for name := range t.Span(t.byGroup, group).Descending("\xff") {
 			sets := t.Get(name).Sets
 			for i := range slices.Backward(sets) {
 				if sets[i].Group == group && !yield(name, &sets[i]) {
@@ -139,7 +139,7 @@ func (d *Draft) recordWatchedRuns() {
 func (d *Draft) DirtyWatchedRuns() iter.Seq[string] { return popAll(&d.dirtyRunSets) }
 
 // ForgetWatchedRuns deletes runs from the history.
-func (d *Draft) ForgetWatchedRuns(c Cut) {
+func (d *Draft) ForgetWatchedRuns(c Trim) {
 	sets := slices.Clone(d.WatchedRuns.Get(c.Record).Sets)
 	rest := &EntryRunSets{slices.DeleteFunc(sets, func(set RunSet) bool { return c.covers(set.Group) })}
 	if len(rest.Sets) == 0 {

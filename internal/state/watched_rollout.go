@@ -27,7 +27,7 @@ type WatchedTables struct {
 func newWatchedTables() WatchedTables {
 	return WatchedTables{
 		WatchedRuns: newWatchedRuns(), WatchedRollouts: newRollouts("watched-rollout"),
-		WatchedVersions: newTable[WatchedVersions](extension + "watched-versions"),
+		WatchedVersions: newTable[WatchedVersions](extensionPrefix + "watched-versions"),
 	}
 }
 
@@ -38,7 +38,7 @@ func (p *Peer) HasWatchedVersion() bool {
 }
 
 // WorksSince returns when the oldest of a peer's watched runs began, or else when its process started.
-func (p *Peer) WorksSince() time.Time { return model.Later(p.Start(), p.RunStarts.First) }
+func (p *Peer) WorksSince() time.Time { return model.Later(p.ProcessStart(), p.RunStarts.First) }
 
 func (p *Peer) watchedVersionKeys(keys *table.Keys) {
 	if p.HasWatchedVersion() {
@@ -70,8 +70,8 @@ func (t *Peers) OldestWatched(group, version string, withWork bool, since time.T
 }
 
 // RunsOn counts the subscriptions that a version's healthy workers and jobs have chosen.
-func (t *Peers) RunsOn(group, version string) int {
-	return t.Counted(t.conditionCounts, group, openRuns, version)
+func (t *Peers) CountRunsOn(group, version string) int {
+	return t.Counter(t.conditionCounts, group, openRuns, version)
 }
 
 // RunChange is what one write of a peer's record has done to its watched runs.
@@ -124,12 +124,12 @@ func (d *Draft) enqueueWatchedGroups() {
 
 // NoteWatchedVersions stores the versions that a group runs, and returns those that it ran before. Workers without the
 // label have the version "".
-func (d *Draft) NoteWatchedVersions(group string, versions []string) (before []string) {
+func (d *Draft) SwapWatchedVersions(group string, versions []string) (before []string) {
 	if old := d.WatchedVersions.Get(group); old != nil {
 		before = old.Versions
 	}
 	switch {
-	case d.Peers.choosing(group) == 0:
+	case d.Peers.countWatchedPeers(group) == 0:
 		put(d, &d.WatchedVersions, group, nil)
 	case len(versions) == 0, slices.Equal(versions, before):
 	default:
@@ -140,11 +140,11 @@ func (d *Draft) NoteWatchedVersions(group string, versions []string) (before []s
 
 // PutWatchedRollout writes a rollout's record. An ended rollout is no longer the current one, and the reverse.
 func (d *Draft) PutWatchedRollout(r *Rollout) {
-	d.noteBeginningOrEnd(&d.WatchedRollouts, r)
+	d.trackBeginOrEnd(&d.WatchedRollouts, r)
 	other := Name(r.Group, descending(r.Number))
 	if r.End != "" {
 		other = r.Group
-		d.NoteSample(r)
+		d.RecordSample(r)
 	}
 	put(d, &d.WatchedRollouts.Table, other, nil)
 	put(d, &d.WatchedRollouts.Table, r.name(), r)

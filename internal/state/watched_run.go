@@ -94,7 +94,7 @@ func (s *RunSet) Run(i int) Run {
 
 // MayHaveRuns is true while a worker that chooses its own work has not finished, stopped or timed out.
 func (p *Peer) MayHaveRuns() bool {
-	return p.ChoosesItsWork() && !p.TimedOut() &&
+	return p.IsWatched() && !p.TimedOut() &&
 		(p.Status == model.StatusHealthy || p.Leaving() && p.Drain.FinishedAt.IsZero() && p.Drain.StoppedAt.IsZero())
 }
 
@@ -117,7 +117,7 @@ func (p *Peer) OpenRuns() RunSet {
 	}
 	starts := p.RunStarts
 	if started := model.Later(p.FirstSeen, p.StartedAt); starts.First.Before(p.FirstSeen) ||
-		len(p.Earlier) > 0 && starts.First.Before(p.StartedAt) { // a released leader has written the record
+		len(p.Earlier) > 0 && starts.First.Before(p.StartedAt) {
 		starts = RunStarts{First: started.UTC()}
 	}
 	return RunSet{

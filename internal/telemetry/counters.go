@@ -25,7 +25,7 @@ type counters struct {
 
 	heartbeats *prometheus.CounterVec
 	// accepted spares the usual heartbeat a slower lookup.
-	accepted map[model.Entrance]prometheus.Counter
+	accepted map[model.Transport]prometheus.Counter
 }
 
 func (m *Metrics) instrumentCounters(meter metric.Meter, o *Options) (faults error) {
@@ -75,19 +75,19 @@ func (m *Metrics) instrumentHeartbeats() error {
 		Name: "coordsvc_heartbeats_total", Help: "Heartbeats received. The label entrance is http or bus.",
 	}, []string{"outcome", "entrance"})
 	for _, outcome := range []string{"accepted", "ignored_older", "ignored_stale", "rejoined", "rejected"} {
-		all.WithLabelValues(outcome, string(model.EntranceHTTP))
-		all.WithLabelValues(outcome, string(model.EntranceBus))
+		all.WithLabelValues(outcome, string(model.TransportHTTP))
+		all.WithLabelValues(outcome, string(model.TransportBus))
 	}
 	m.heartbeats = all
-	m.accepted = map[model.Entrance]prometheus.Counter{}
-	for _, entrance := range []model.Entrance{model.EntranceHTTP, model.EntranceBus} {
+	m.accepted = map[model.Transport]prometheus.Counter{}
+	for _, entrance := range []model.Transport{model.TransportHTTP, model.TransportBus} {
 		m.accepted[entrance] = all.WithLabelValues(string(model.OutcomeAccepted), string(entrance))
 	}
 	return m.registry.Register(all)
 }
 
 // Heartbeat implements ports.Metrics.
-func (m *Metrics) Heartbeat(outcome model.Outcome, entrance model.Entrance) {
+func (m *Metrics) Heartbeat(outcome model.Outcome, entrance model.Transport) {
 	if accepted := m.accepted[entrance]; accepted != nil && outcome == model.OutcomeAccepted {
 		accepted.Inc()
 		return

@@ -61,9 +61,9 @@ func (m *Metrics) Attempt(outcome string, took time.Duration) {
 func (m *Metrics) FirstAttempt(delay time.Duration) { m.firstAttempts.Observe(delay.Seconds()) }
 
 // RequestTook records one answered request. Route is the pattern that matched, never the path of the request.
-func (m *Metrics) RequestTook(route, method string, status int, d time.Duration) {
+func (m *Metrics) ObserveRequest(route, method string, status int, d time.Duration) {
 	if !slices.Contains([]string{"POST", "GET", "HEAD", "PUT", "PATCH", "DELETE", "OPTIONS"}, method) {
-		method = "other" // or clients could make series
+		method = "other" // otherwise clients could create any number of series
 	}
 	kind := requestKind{route, method, status}
 	m.byRequestLock.RLock()

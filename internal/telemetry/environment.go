@@ -74,7 +74,7 @@ func (e *environment) destinations() (all []destination) {
 		named := slices.Contains(e.values(exporter), "otlp")
 		switch {
 		case slices.Contains(e.values(exporter), "none") && !named:
-		case endpoint != "" && (named || s == tracesSignal): // the endpoint alone has always meant only traces
+		case endpoint != "" && (named || s == tracesSignal): // for compatibility, an endpoint alone enables only traces
 			all = append(all, destination{s, endpoint, e.protocol(s)})
 		case named:
 			e.ignore(exporter, "OTEL_EXPORTER_OTLP_ENDPOINT is not set")

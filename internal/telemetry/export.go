@@ -44,7 +44,7 @@ func NewExport(ctx context.Context, o ExportOptions) (*Export, error) {
 	if len(destinations) == 0 {
 		return e, nil
 	}
-	env.hearSDK()
+	env.logSDKErrors()
 	about, err := resource.New(ctx,
 		resource.WithAttributes(semconv.ServiceName("coordsvc"), semconv.ServiceVersion(o.Version),
 			semconv.ServiceInstanceID(o.Identity)),
@@ -104,7 +104,7 @@ func (e *Export) Logger(local *slog.Logger) *slog.Logger {
 		return local
 	}
 	exported := otelslog.NewHandler(scopeName, otelslog.WithLoggerProvider(e.logs))
-	return slog.New(levelOf{slog.NewMultiHandler(local.Handler(), exported), local.Handler()})
+	return slog.New(sharedLevelHandler{slog.NewMultiHandler(local.Handler(), exported), local.Handler()})
 }
 
 // Shutdown sends what is still queued.

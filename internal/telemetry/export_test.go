@@ -148,7 +148,7 @@ func TestNewExport_SpansNameTheirSender(t *testing.T) {
 func TestNewExport_MetricsHaveTheNamesOfAScrape(t *testing.T) {
 	metrics, err := NewMetrics(Options{})
 	require.NoError(t, err)
-	metrics.RequestTook("/v1/heartbeats", http.MethodPost, http.StatusOK, time.Millisecond)
+	metrics.ObserveRequest("/v1/heartbeats", http.MethodPost, http.StatusOK, time.Millisecond)
 	var sent metricspb.ExportMetricsServiceRequest
 	collect(t, metricsSignal, metrics, &sent, func(*Export) {})
 	pushed := map[string]bool{}

@@ -73,7 +73,7 @@ func (f *groupFolder) fold(groups []query.GroupSummary) []query.GroupSummary {
 		}
 		overflow = true
 		rest.Health.Level = max(rest.Health.Level, g.Health.Level)
-		rest.Health.Troubles = append(rest.Health.Troubles, g.Health.Troubles...)
+		rest.Health.Problems = append(rest.Health.Problems, g.Health.Problems...)
 		rest.Health.Tally = rest.Health.Tally.Plus(g.Health.Tally)
 		rest.AddPeers(&g)
 		rest.Stalled += g.Stalled
@@ -103,7 +103,7 @@ func (f *groupFolder) admit(groups []query.GroupSummary) {
 		switch {
 		case f.admitted[g.Group]:
 			still[g.Group] = true
-		case g.Group != otherGroups: // a group of that very name shares the series of the rest
+		case g.Group != otherGroups: // a group that is named "other" shares that series
 			waiting = append(waiting, g.Group)
 		}
 	}
@@ -118,26 +118,26 @@ func (f *groupFolder) admit(groups []query.GroupSummary) {
 }
 
 // series shows a number under labels.
-type series func(n int64, labels ...attribute.KeyValue)
+type observeFunc func(n int64, labels ...attribute.KeyValue)
 
 // reading is a metric that is read from the state.
-type reading struct {
+type stateGauge struct {
 	name, description string
-	read              func(s *State, show series)
+	read              func(s *State, show observeFunc)
 }
 
-func readings() []reading {
-	one := func(of func(s *State) int) func(*State, series) {
-		return func(s *State, show series) { show(int64(of(s))) }
+func stateGauges() []stateGauge {
+	one := func(of func(s *State) int) func(*State, observeFunc) {
+		return func(s *State, show observeFunc) { show(int64(of(s))) }
 	}
-	byGroup := func(of func(g *query.GroupSummary) int) func(*State, series) {
-		return func(s *State, show series) {
+	byGroup := func(of func(g *query.GroupSummary) int) func(*State, observeFunc) {
+		return func(s *State, show observeFunc) {
 			for i := range s.Groups {
 				show(int64(of(&s.Groups[i])), attribute.String("group", s.Groups[i].Group))
 			}
 		}
 	}
-	return []reading{
+	return []stateGauge{
 		{"coordsvc_group_health", "1 for a group's current health, and 0 for the other values.", showHealth},
 		{"coordsvc_group_usage", "Usage of each shared resource, for the ten groups that use the most. Memory is an estimate in bytes.", showShares},
 		{
@@ -152,7 +152,7 @@ func readings() []reading {
 			"coordsvc_checkpoints_unsaved", "Checkpoints that cannot be saved because of a limit, by group.",
 			byGroup(withAlarm(model.EventSubscriptionUnsaved)),
 		},
-		{"coordsvc_peers", "Peers, by group and status.", func(s *State, show series) {
+		{"coordsvc_peers", "Peers, by group and status.", func(s *State, show observeFunc) {
 			for _, g := range s.Groups {
 				for status, n := range g.Peers {
 					show(int64(n), attribute.String("group", g.Group), attribute.String("status", string(status)))
@@ -208,7 +208,7 @@ func readings() []reading {
 			"coordsvc_held_heartbeats", "Heartbeats that are currently open as long polls.",
 			one(func(s *State) int { return s.HeldHeartbeats }),
 		},
-		{"coordsvc_elections", "Elections of workers, by state.", func(s *State, show series) {
+		{"coordsvc_elections", "Elections of workers, by state.", func(s *State, show observeFunc) {
 			for state, n := range s.Elections {
 				show(int64(n), attribute.String("state", string(state)))
 			}
@@ -219,15 +219,15 @@ func readings() []reading {
 		},
 		{
 			"coordsvc_part_ready", "1 while the store, bus, elector, token file or certificate can be used.",
-			func(s *State, show series) {
+			func(s *State, show observeFunc) {
 				for _, p := range s.Parts {
-					show(int64(truth(p.Ready)), attribute.String("part", p.Name))
+					show(int64(boolToInt(p.Ready)), attribute.String("part", p.Name))
 				}
 			},
 		},
 		{
 			"coordsvc_store_used_percent", "How full etcd or Redis is. It is 0 for another store, or without a known limit.",
-			func(s *State, show series) {
+			func(s *State, show observeFunc) {
 				for _, p := range s.Parts {
 					if p.Name == "store" {
 						show(int64(p.Fill.Percent()))
@@ -238,12 +238,12 @@ func readings() []reading {
 		{
 			"coordsvc_overloaded", "1 while writes queue for over a second, because the leader or its store is too slow.",
 			one(func(s *State) int {
-				return truth(slices.ContainsFunc(s.Parts, func(p model.PartHealth) bool { return p.Overload > 0 }))
+				return boolToInt(slices.ContainsFunc(s.Parts, func(p model.PartHealth) bool { return p.Overload > 0 }))
 			}),
 		},
 		{
 			"coordsvc_bus_info", "Always 1. The label kind is rabbitmq, redis, kafka or in-process.",
-			func(s *State, show series) {
+			func(s *State, show observeFunc) {
 				for _, p := range s.Parts {
 					if p.Name == "bus" {
 						show(1, attribute.String("kind", p.Kind))
@@ -251,10 +251,14 @@ func readings() []reading {
 				}
 			},
 		},
-		{"coordsvc_leader", "1 while this replica leads.", one(func(s *State) int { return truth(s.Leader.IsLeader) })},
+		{
+			"coordsvc_leader",
+			"1 while this replica leads.",
+			one(func(s *State) int { return boolToInt(s.Leader.IsLeader) }),
+		},
 		{
 			"coordsvc_epoch", "The epoch of the current leadership term.",
-			func(s *State, show series) { show(int64(min(s.Leader.Epoch, math.MaxInt64))) },
+			func(s *State, show observeFunc) { show(int64(min(s.Leader.Epoch, math.MaxInt64))) },
 		},
 		{
 			"coordsvc_replicas", "Registered replicas, including this one; 0 with the embedded store.",
@@ -263,7 +267,7 @@ func readings() []reading {
 		{
 			"coordsvc_crash_detection_suspended",
 			"1 while the bus is down. Workers on the bus are not marked stale meanwhile.",
-			one(func(s *State) int { return truth(s.CrashDetectionSuspended) }),
+			one(func(s *State) int { return boolToInt(s.CrashDetectionSuspended) }),
 		},
 		{
 			"coordsvc_service_alarms", "Open alarms about coordsvc itself, by the type of event that raises them.",
@@ -280,11 +284,11 @@ func readings() []reading {
 	}
 }
 
-func showHealth(s *State, show series) {
+func showHealth(s *State, show observeFunc) {
 	for i := range s.Groups {
 		g := &s.Groups[i]
 		for _, level := range health.Levels() {
-			show(int64(truth(level == g.Health.Level)),
+			show(int64(boolToInt(level == g.Health.Level)),
 				attribute.String("group", g.Group), attribute.String("health", level.String()))
 		}
 	}
@@ -293,7 +297,7 @@ func showHealth(s *State, show series) {
 // withAlarm counts what has an alarm in a group.
 func withAlarm(raisedBy model.EventType) func(*query.GroupSummary) int {
 	return func(g *query.GroupSummary) int {
-		for _, t := range g.Health.Troubles {
+		for _, t := range g.Health.Problems {
 			if t.Event == raisedBy {
 				return t.Count
 			}
@@ -302,7 +306,7 @@ func withAlarm(raisedBy model.EventType) func(*query.GroupSummary) int {
 	}
 }
 
-func truth(b bool) int {
+func boolToInt(b bool) int {
 	if b {
 		return 1
 	}
@@ -335,7 +339,7 @@ func (g *gauges) instrument(meter metric.Meter) error {
 	all := []metric.Observable{
 		messages, badRuns, behind, limited, steps.results, steps.seconds, steps.late, steps.lateness,
 	}
-	rows := readings()
+	rows := stateGauges()
 	instruments := make([]metric.Int64Observable, len(rows))
 	for i, r := range rows {
 		instruments[i], err = meter.Int64ObservableGauge(r.name, metric.WithDescription(r.description))
@@ -380,13 +384,13 @@ func observeBadRuns(o metric.Observer, counter metric.Int64Observable, g *query.
 	}
 }
 
-func showServiceAlarms(s *State, show series) {
+func showServiceAlarms(s *State, show observeFunc) {
 	open := map[model.EventType]int{}
 	for _, t := range s.ServiceAlarms {
 		open[t.Event] += t.Count
 	}
 	for _, alarm := range notify.Alarms() {
-		if alarm.OfService() {
+		if alarm.IsAboutService() {
 			show(int64(open[alarm.Raised]), attribute.String("type", string(alarm.Raised)))
 		}
 	}

@@ -51,23 +51,23 @@ func (h traceHandler) WithGroup(name string) slog.Handler {
 }
 
 // levelOf passes a record on only if another handler takes its level, which can change while the process runs.
-type levelOf struct {
+type sharedLevelHandler struct {
 	slog.Handler
 
 	other slog.Handler
 }
 
 // Enabled implements slog.Handler.
-func (h levelOf) Enabled(ctx context.Context, level slog.Level) bool {
+func (h sharedLevelHandler) Enabled(ctx context.Context, level slog.Level) bool {
 	return h.other.Enabled(ctx, level)
 }
 
 // WithAttrs implements slog.Handler.
-func (h levelOf) WithAttrs(attrs []slog.Attr) slog.Handler {
-	return levelOf{h.Handler.WithAttrs(attrs), h.other}
+func (h sharedLevelHandler) WithAttrs(attrs []slog.Attr) slog.Handler {
+	return sharedLevelHandler{h.Handler.WithAttrs(attrs), h.other}
 }
 
 // WithGroup implements slog.Handler.
-func (h levelOf) WithGroup(name string) slog.Handler {
-	return levelOf{h.Handler.WithGroup(name), h.other}
+func (h sharedLevelHandler) WithGroup(name string) slog.Handler {
+	return sharedLevelHandler{h.Handler.WithGroup(name), h.other}
 }

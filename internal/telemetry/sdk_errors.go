@@ -13,7 +13,7 @@ var errSend = errors.New("send")
 
 // hearSDK routes the errors of OpenTelemetry's SDK to a logger. That logger must not export, or each failure to send a
 // log would cause the next one.
-func (e *environment) hearSDK() {
+func (e *environment) logSDKErrors() {
 	otel.SetLogger(funcr.New(func(_, text string) { e.reportSDK(text) }, funcr.Options{}))
 	otel.SetErrorHandler(otel.ErrorHandlerFunc(func(err error) {
 		if errors.Is(err, errSend) {

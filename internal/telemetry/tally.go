@@ -7,7 +7,7 @@ import (
 )
 
 // showTally labels each condition with its name in the API's tally.
-func showTally(s *State, show series) {
+func showTally(s *State, show observeFunc) {
 	names := map[state.Row]string{
 		state.RowRunning: "running", state.RowHandingOver: "handing_over", state.RowWithoutWorker: "without_worker",
 		state.RowUnserved: "unserved", state.RowStalled: "stalled", state.RowCrashLoop: "crash_looping",

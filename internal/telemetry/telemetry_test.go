@@ -65,8 +65,8 @@ func TestHandler_EveryMetricIsShownUnderItsName(t *testing.T) {
 	m.Forwarded(true)
 	m.Actions("drain", 3)
 	m.Commit(3*time.Millisecond, nil)
-	m.RequestTook("/v1/heartbeats", "POST", 200, 200*time.Microsecond)
-	m.RequestTook("/v1/heartbeats", "BREW", 405, time.Hour)
+	m.ObserveRequest("/v1/heartbeats", "POST", 200, 200*time.Microsecond)
+	m.ObserveRequest("/v1/heartbeats", "BREW", 405, time.Hour)
 	m.ReadState(func() telemetry.State {
 		return telemetry.State{Summary: query.Summary{
 			Groups: []query.GroupSummary{
@@ -124,10 +124,10 @@ func TestHandler_EveryMetricIsShownUnderItsName(t *testing.T) {
 
 func TestRequestTook_CountingCostsAHeartbeatNoAllocation(t *testing.T) {
 	m := newMetrics(t)
-	m.RequestTook("/v1/heartbeats", "POST", 200, time.Millisecond)
+	m.ObserveRequest("/v1/heartbeats", "POST", 200, time.Millisecond)
 	assert.Zero(t, testing.AllocsPerRun(100, func() {
 		m.Heartbeat("accepted", "http")
-		m.RequestTook("/v1/heartbeats", "POST", 200, time.Millisecond)
+		m.ObserveRequest("/v1/heartbeats", "POST", 200, time.Millisecond)
 	}))
 }
 

@@ -12,7 +12,7 @@ func accountLabels(a model.UsageKey) []attribute.KeyValue {
 	return []attribute.KeyValue{attribute.String("group", a.Group), attribute.String("resource", string(a.Resource))}
 }
 
-func showShares(s *State, show series) {
+func showShares(s *State, show observeFunc) {
 	for _, share := range s.Usages {
 		show(int64(share.Amount), accountLabels(share.UsageKey)...)
 	}

@@ -42,8 +42,8 @@ type confirmation struct {
 	// double click acts once.
 	needsToken bool
 	// already is the message for an action that would change nothing, or "".
-	already string
-	do      func(ctx context.Context) (outcome, error)
+	noChangeMessage string
+	do              func(ctx context.Context) (outcome, error)
 }
 
 func newConfirmation(button string, title node, seen ...string) *confirmation {
@@ -121,7 +121,7 @@ func actions() map[string]actionKind {
 }
 
 // act handles every request under /actions/.
-func (s *site) act(w http.ResponseWriter, r *http.Request, name string) {
+func (s *site) handleAction(w http.ResponseWriter, r *http.Request, name string) {
 	kind, known := actions()[name]
 	r = author.Mark(actingAs(r, name), model.ViaDashboard, kind.audit)
 	p := s.screen(r, view{route: actionsPrefix + name})
@@ -135,7 +135,7 @@ func (s *site) act(w http.ResponseWriter, r *http.Request, name string) {
 			"It was started with --read-only. Use the API, or the dashboard of another replica.")
 		return
 	case p.reader.refusesAction(name):
-		s.refuseUnbound(w, r, "", requiredScope(name))
+		s.forbidGroup(w, r, "", requiredScope(name))
 		return
 	case !p.mayDo(name):
 		s.refuse(auth.RefusedScope)
@@ -161,7 +161,7 @@ func (s *site) act(w http.ResponseWriter, r *http.Request, name string) {
 	case f.posted:
 		f.handleSubmit(q)
 	case !s.switchTheme(w, r, f.view):
-		f.confirm(http.StatusOK, q, "", "")
+		f.renderConfirmation(http.StatusOK, q, "", "")
 	}
 }
 
@@ -171,19 +171,19 @@ func (f *form) handleSubmit(q *confirmation) {
 	// A double click: the state has changed because of the first click.
 	case q.needsToken && f.submissionLog.known(f.onceToken()):
 		f.carryOut(q)
-	case q.already != "":
-		f.redirectAfter(unchanged(q.already))
+	case q.noChangeMessage != "":
+		f.redirectAfter(unchanged(q.noChangeMessage))
 	case q.Blocked != "":
-		f.confirm(http.StatusConflict, q, "", "")
+		f.renderConfirmation(http.StatusConflict, q, "", "")
 	case f.values.Get(paramSeen) != q.seen:
-		f.confirm(
+		f.renderConfirmation(
 			http.StatusConflict,
 			q,
 			"Something has changed meanwhile",
 			"Nothing was done. Check this page, and confirm again.",
 		)
 	case q.count > typedAbove && strings.TrimSpace(f.values.Get(paramTyped)) != strconv.Itoa(q.count):
-		f.confirm(http.StatusUnprocessableEntity, q, "The count does not match",
+		f.renderConfirmation(http.StatusUnprocessableEntity, q, "The count does not match",
 			fmt.Sprintf("Nothing was done. Type %d to confirm all of them.", q.count))
 	default:
 		f.carryOut(q)
@@ -205,12 +205,12 @@ func (f *form) carryOut(q *confirmation) {
 		f.showFailure(q, err)
 		return
 	}
-	if f.Acted != nil && !repeated {
-		f.Acted(f.name, out.objects)
+	if f.OnAction != nil && !repeated {
+		f.OnAction(f.name, out.objects)
 	}
 	f.title = q.Button
 	if out.secret != nil {
-		f.renderOnce(f.w, f.r, http.StatusOK, f.frame(out.secret))
+		f.renderOnce(f.w, f.r, http.StatusOK, f.layout(out.secret))
 		return
 	}
 	f.redirectAfter(out)
@@ -236,11 +236,11 @@ func (f *form) showFailure(q *confirmation, err error) {
 	if status == http.StatusServiceUnavailable {
 		f.w.Header().Set("Retry-After", "5")
 	}
-	f.confirm(status, q, "This was not done", text)
+	f.renderConfirmation(status, q, "This was not done", text)
 }
 
 // confirm renders the confirmation page. If title is not "", a notice stands above it.
-func (f *form) confirm(status int, q *confirmation, title, text string) {
+func (f *form) renderConfirmation(status int, q *confirmation, title, text string) {
 	f.title = q.Button
 	q.Back = f.BasePath + f.back
 	q.Action = f.BasePath + f.route
@@ -249,7 +249,7 @@ func (f *form) confirm(status int, q *confirmation, title, text string) {
 		f.set(paramOnce, pick(q.needsToken, rand.Text(), "")).hidden(),
 		views.Hidden{Name: paramSeen, Value: q.seen},
 	)
-	q.Blocked = cmp.Or(q.Blocked, q.already)
+	q.Blocked = cmp.Or(q.Blocked, q.noChangeMessage)
 	for i := range q.Fields {
 		q.Fields[i].Value = cmp.Or(f.values.Get(q.Fields[i].Name), q.Fields[i].Value)
 	}
@@ -259,7 +259,7 @@ func (f *form) confirm(status int, q *confirmation, title, text string) {
 			views.Field{Name: paramTyped, Label: fmt.Sprintf("Type %d to confirm", q.count), Required: true, Max: "9"},
 		)
 	}
-	f.render(f.w, f.r, status, f.frame(views.Question(&q.Confirm)))
+	f.render(f.w, f.r, status, f.layout(views.Question(&q.Confirm)))
 }
 
 // redirectAfter redirects after an action, so that a reload does not repeat it.
@@ -271,7 +271,7 @@ func (f *form) redirectAfter(out outcome) {
 
 // action returns a link to an action's confirmation page, or nothing if the user may not do it. pairs are the query
 // parameters that name its object.
-func (p *screen) action(label, name string, pairs ...string) []views.Link {
+func (p *screen) actionLink(label, name string, pairs ...string) []views.Link {
 	if !p.mayDoTo(name, pairs...) {
 		return nil
 	}
@@ -284,12 +284,12 @@ func rowActions(links []views.Link, of string) node {
 
 // bulk returns the form for bulk actions above a list. buttons has pairs of an action and its label. The form includes
 // the list's filter, for "all that match".
-func (p *screen) bulk(param string, total int, buttons ...string) *views.Bulk {
+func (p *screen) bulkForm(param string, total int, buttons ...string) *views.Bulk {
 	if !p.mayDoTo("", paramGroup, p.group()) || total == 0 {
 		return nil
 	}
 	b := &views.Bulk{
-		Field: param, Total: grouped(total),
+		Field: param, Total: formatThousands(total),
 		Hidden: objectFields(p.params).set(paramBack, p.String()).hidden(),
 	}
 	for pair := range slices.Chunk(buttons, 2) {

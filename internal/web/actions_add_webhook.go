@@ -18,7 +18,7 @@ const (
 )
 
 func (f *form) askAddWebhook() (*confirmation, error) {
-	q := newConfirmation("Add the webhook", say("Add a webhook"))
+	q := newConfirmation("Add the webhook", textf("Add a webhook"))
 	q.needsToken = true
 	q.Effects = nodes("The service calls it from now on. You can send it a test next.")
 	formats := []string{"", "A program: signed JSON"}
@@ -27,8 +27,8 @@ func (f *form) askAddWebhook() (*confirmation, error) {
 	}
 	q.Fields = []views.Field{
 		{Name: paramURL, Label: "URL", Placeholder: "https://", Required: true, Max: "2048"},
-		field(paramFormat, "Receiver", formats...),
-		field(paramEvents, "Events", "", "Orphans for a program, alarms for people", "orphan.*", "Orphans",
+		selectField(paramFormat, "Receiver", formats...),
+		selectField(paramEvents, "Events", "", "Orphans for a program, alarms for people", "orphan.*", "Orphans",
 			"subscription.*", "Alarms", "*", "All events"),
 		f.groupField(paramIn, "All groups", func(query.GroupSummary) string { return "" }),
 		{Name: paramRoutingKey, Label: "Routing key", Hint: "Only for PagerDuty", Max: "255"},
@@ -40,9 +40,9 @@ func (f *form) askAddWebhook() (*confirmation, error) {
 		out := successOutcome("The webhook is added")
 		out.to = f.endpointAt(w.ID).String()
 		if w.Format == "" { // only a program checks signatures
-			out.secret = secretOnce(say("The secret of {}", w.URL), w.Secret, nil, slices.Concat(
+			out.secret = secretPage(textf("The secret of {}", w.URL), w.Secret, nil, slices.Concat(
 				[]views.Link{{Label: "I have it", Href: f.BasePath + out.to}},
-				f.action("Send a test", "test", paramWebhook, w.ID, paramBack, out.to)))
+				f.actionLink("Send a test", "test", paramWebhook, w.ID, paramBack, out.to)))
 		}
 		return out, err
 	}
@@ -62,7 +62,7 @@ func (f *form) registration() webhook.Registration {
 }
 
 // secretOnce is the page that shows a webhook's secret.
-func secretOnce(title node, secret string, note node, next []views.Link) node {
+func secretPage(title node, secret string, note node, next []views.Link) node {
 	return block("confirm", views.Detail("secret", title,
 		block("text", "It is shown here and never again. Give it to the receiver now."),
 		views.Snippet("secret", secret), block("text", note), views.Buttons(next)))

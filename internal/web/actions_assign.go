@@ -23,32 +23,32 @@ func (f *form) askAssign() (*confirmation, error) {
 		return nil, nameNotFound(err, "orphan")
 	}
 	peers, err := f.candidates(o.Group, candidatesRead)
-	q := f.aboutOrphan(newConfirmation("Assign", say("Assign {} to a worker?", o.Subscription)), &o)
+	q := f.orphanConfirmation(newConfirmation("Assign", textf("Assign {} to a worker?", o.Subscription)), &o)
 	others := f.siblingOrphans(&o)
 	q.Fields = []views.Field{targetField(peers)}
 	q.Effects = nodes(
 		"The worker is asked in the answers to its heartbeats, and decides by itself.",
 		"The orphan resolves when a healthy worker reports the subscription.",
-		say("{} holds the claim on it. Both workers may start.", cmp.Or(o.Claim, &query.Claim{}).Holder),
+		textf("{} holds the claim on it. Both workers may start.", cmp.Or(o.Claim, &query.Claim{}).Holder),
 		when(
 			o.Claim == nil && o.StoppedAt.IsZero(),
-			say("{} is still draining, and may be working on it.", o.InstanceID),
+			textf("{} is still draining, and may be working on it.", o.InstanceID),
 		),
 	)
 	q.Warnings = nodes(
-		say("{} was already asked to take it. Both workers may start.",
+		textf("{} was already asked to take it. Both workers may start.",
 			cmp.Or(o.Assignment, &state.Assignment{}).Target),
 	)
 	if len(others) > 0 {
 		q.Fields = append(q.Fields, views.Field{
-			Name: paramWith, Checkbox: true, Hint: some(others, namesShown),
-			Label: fmt.Sprintf("Also %s of the same worker", counted(len(others), "other orphan", "other orphans")),
+			Name: paramWith, Checkbox: true, Hint: joinFirst(others, namesShown),
+			Label: fmt.Sprintf("Also %s of the same worker", countNoun(len(others), "other orphan", "other orphans")),
 		})
 	}
-	if len(peers) == 0 && q.already == "" {
+	if len(peers) == 0 && q.noChangeMessage == "" {
 		q.Blocked = "No healthy worker is in this group. Start one, then come back."
 	} else if len(peers) > 0 && countObjections(&peers[0]) == 0 {
-		q.Suggestion = block("suggestion", say("Least loaded: {}, {}.", peers[0].InstanceID, peerLoad(&peers[0])))
+		q.Suggestion = block("suggestion", textf("Least loaded: {}, {}.", peers[0].InstanceID, peerLoad(&peers[0])))
 	}
 	q.do = func(ctx context.Context) (outcome, error) {
 		subs := append([]string{o.Subscription}, pick(f.values.Get(paramWith) != "", others, nil)...)
@@ -85,19 +85,19 @@ func (p *screen) candidates(group string, limit int) (peers []query.Peer, _ erro
 }
 
 func peerLoad(x *query.Peer) string {
-	return fmt.Sprintf("load %s, %s", loadText(x), counted(len(x.Subscriptions), "subscription", "subscriptions"))
+	return fmt.Sprintf("load %s, %s", loadText(x), countNoun(len(x.Subscriptions), "subscription", "subscriptions"))
 }
 
 // countObjections counts the reasons against giving work to a worker.
 func countObjections(x *query.Peer) int { return len(x.Directives) + pick(x.Stuck, 1, 0) }
 
 func targetField(peers []query.Peer) views.Field {
-	f := field(paramTarget, "Worker", "", "Choose a worker")
+	f := selectField(paramTarget, "Worker", "", "Choose a worker")
 	for i := range peers {
 		x := &peers[i]
 		f.Choices = append(f.Choices, views.Choice{Value: x.InstanceID, Label: x.InstanceID + " · " + peerLoad(x) +
 			pick(len(x.Directives) > 0, " · asked to drain", "") + pick(x.Stuck, " · stuck", "") +
-			pick(x.Assigned > 0, " · "+counted(x.Assigned, "open assignment", "open assignments"), "")})
+			pick(x.Assigned > 0, " · "+countNoun(x.Assigned, "open assignment", "open assignments"), "")})
 	}
 	f.Required = true
 	return f
@@ -127,7 +127,7 @@ func (p *screen) assign(ctx context.Context, o *query.Orphan, target string, sub
 	case x.Status != model.StatusHealthy:
 		return outcome{}, model.Invalid("/worker", "is "+string(x.Status)+" meanwhile; choose another one")
 	}
-	work := pick(len(subs) == 1, short(subs[0]), counted(len(subs), "", "subscriptions"))
+	work := pick(len(subs) == 1, shortName(subs[0]), countNoun(len(subs), "", "subscriptions"))
 	p.assigning.Lock()
 	defer p.assigning.Unlock()
 	list, err := p.Reader.Assignments(query.AssignmentQuery{
@@ -141,11 +141,11 @@ func (p *screen) assign(ctx context.Context, o *query.Orphan, target string, sub
 		if !slices.ContainsFunc(subs, func(sub string) bool {
 			return !slices.Contains(list.Items[i].Subscriptions, sub)
 		}) {
-			return unchanged(fmt.Sprintf("%s is asked already to take %s", short(target), work)), nil
+			return unchanged(fmt.Sprintf("%s is asked already to take %s", shortName(target), work)), nil
 		}
 	}
 	_, err = p.Service.Assign(ctx, model.Assignment{
 		Group: o.Group, TargetInstanceID: target, Subscriptions: subs, SourceInstanceID: o.InstanceID,
 	})
-	return successOutcome(fmt.Sprintf("%s is asked to take %s", short(target), work)), err
+	return successOutcome(fmt.Sprintf("%s is asked to take %s", shortName(target), work)), err
 }

@@ -39,7 +39,7 @@ func unprocessable(title, text string, values ...any) error {
 }
 
 // tick loads the records that were selected in a form.
-func (c *selection[T]) tick(keys []string, read func(string) (T, error)) error {
+func (c *selection[T]) loadSelected(keys []string, read func(string) (T, error)) error {
 	if len(keys) == 0 {
 		return unprocessable("Nothing is chosen", "Go back and tick some %s, or the box for all that match.", c.nouns)
 	}
@@ -59,7 +59,7 @@ func (c *selection[T]) tick(keys []string, read func(string) (T, error)) error {
 }
 
 // all selects the records that a filter has found.
-func (c *selection[T]) all(list model.List[T], err error) error {
+func (c *selection[T]) selectAll(list model.List[T], err error) error {
 	c.list = list.Items
 	switch {
 	case err != nil:
@@ -68,9 +68,9 @@ func (c *selection[T]) all(list model.List[T], err error) error {
 		return unprocessable(
 			"These are too many at once",
 			"%s %s match; one step takes at most %s. Go back and narrow the filter.",
-			grouped(list.Total),
+			formatThousands(list.Total),
 			c.nouns,
-			grouped(listLimit),
+			formatThousands(listLimit),
 		)
 	case len(list.Items) == 0:
 		return unprocessable("Nothing matches", "Go back and choose other %s.", c.nouns)
@@ -88,13 +88,13 @@ func (c *selection[T]) single() *T {
 
 // newConfirmation returns a confirmation that names a single record in its title, or several in a list.
 func (c *selection[T]) newConfirmation(button, title string) *confirmation {
-	q := newConfirmation(button, say(title, counted(len(c.list), c.noun, c.nouns)))
+	q := newConfirmation(button, textf(title, countNoun(len(c.list), c.noun, c.nouns)))
 	keys := []string{}
 	for i := range c.list {
 		group, id, line := c.names(&c.list[i])
 		keys = append(keys, group, id)
 		if c.one {
-			q.Title = say(title, id)
+			q.Title = textf(title, id)
 			q.Group = group
 		} else if i < namedInList {
 			q.Named = append(q.Named, all(line, dim(name(group))))
@@ -112,12 +112,12 @@ func (c *selection[T]) newConfirmation(button, title string) *confirmation {
 type resultMessages struct{ done, same, many string }
 
 // each applies a change to all records. It returns an error only if every change has failed.
-func (c *selection[T]) each(d resultMessages, change func(*T) (changed bool, err error)) (outcome, error) {
+func (c *selection[T]) applyToEach(d resultMessages, change func(*T) (changed bool, err error)) (outcome, error) {
 	idOf := func(i int) string { _, id, _ := c.names(&c.list[i]); return id }
 	if record := c.single(); record != nil {
 		changed, err := change(record)
-		done := successOutcome(sayOf(d.done, idOf(0)))
-		return pick(changed, done, unchanged(sayOf(cmp.Or(d.same, d.done), idOf(0)))), err
+		done := successOutcome(withShortName(d.done, idOf(0)))
+		return pick(changed, done, unchanged(withShortName(cmp.Or(d.same, d.done), idOf(0)))), err
 	}
 	changed := make([]bool, len(c.list))
 	errs := make([]error, len(c.list))
@@ -140,7 +140,7 @@ func (c *selection[T]) each(d resultMessages, change func(*T) (changed bool, err
 	if len(failed) == len(errs) {
 		return out, errs[0]
 	}
-	out.Result = unchanged(fmt.Sprintf(d.many, counted(out.objects, c.noun, c.nouns))).Result
+	out.Result = unchanged(fmt.Sprintf(d.many, countNoun(out.objects, c.noun, c.nouns))).Result
 	if same := len(errs) - len(failed) - out.objects; same > 0 {
 		out.Text = fmt.Sprintf("%d needed no change. ", same)
 	}
@@ -150,7 +150,7 @@ func (c *selection[T]) each(d resultMessages, change func(*T) (changed bool, err
 		out.Text += fmt.Sprintf(
 			"%d failed, the first %s: %s",
 			len(failed),
-			short(idOf(failed[0])),
+			shortName(idOf(failed[0])),
 			why,
 		)
 	}

@@ -23,27 +23,27 @@ func (f *form) askDrain() (*confirmation, error) {
 	q.Effects = nodes(
 		"The answer to its next heartbeat asks a worker to announce its shutdown, finish its work and leave.",
 		"Its subscriptions become orphans, unless a healthy worker serves them too.",
-		say("A worker may ignore the request, which expires after {}.", durationText(f.DirectiveTTL)),
+		textf("A worker may ignore the request, which expires after {}.", durationText(f.DirectiveTTL)),
 	)
 	emptied := f.emptiedGroups(c.list)
 	q.Warnings = append(emptied, q.Warnings...)
 	q.Danger = emptied != nil
 	if x := c.single(); x != nil {
-		f.aboutPeer(q, x, drainState(x)...)
+		f.peerConfirmation(q, x, drainState(x)...)
 		switch {
 		case x.Status == model.StatusDraining:
-			q.already = sayOf("%s is draining already", x.InstanceID)
+			q.noChangeMessage = withShortName("%s is draining already", x.InstanceID)
 		case x.Shutdown != nil:
 			q.Blocked = "Its drain has ended. If it will not return, forget it."
 		case len(x.Directives) > 0:
-			q.already = sayOf("%s is asked already", x.InstanceID)
+			q.noChangeMessage = withShortName("%s is asked already", x.InstanceID)
 		case x.Status != model.StatusHealthy:
-			q.Effects = append(q.Effects, say("No heartbeats are arriving from it now."))
+			q.Effects = append(q.Effects, textf("No heartbeats are arriving from it now."))
 		}
 	}
 	q.do = func(ctx context.Context) (outcome, error) {
 		wording := resultMessages{done: "%s is asked to drain", same: "%s was asked already", many: "%s asked to drain"}
-		return c.each(wording, func(x *query.Peer) (bool, error) {
+		return c.applyToEach(wording, func(x *query.Peer) (bool, error) {
 			_, created, err := f.Service.RequestDrain(ctx, keyOf(x), f.values.Get(paramReason))
 			return created, err
 		})
@@ -62,11 +62,11 @@ func (f *form) emptiedGroups(list []query.Peer) (warnings []node) {
 		}
 	}
 	for _, group := range slices.Sorted(maps.Keys(peers)) {
-		f.sum = f.Reader.Glance(group) // the summary of all groups is truncated, and may lack this one
+		f.sum = f.Reader.BoundedSummary(group) // the summary of all groups is truncated, and may lack this one
 		f.now = f.sum.Now
 		if g, _ := f.counts(group); peers[group] >= g.Peers[model.StatusHealthy] {
 			n := len(slices.Compact(slices.Sorted(slices.Values(subs[group]))))
-			warnings = append(warnings, all(say("No healthy worker would be left in {}.", group),
+			warnings = append(warnings, all(textf("No healthy worker would be left in {}.", group),
 				plural(n, "1 subscription stops.", "{} subscriptions stop.")))
 		}
 	}
@@ -81,8 +81,8 @@ func drainState(x *query.Peer) []string {
 // askWithdraw withdraws a request to drain.
 func (f *form) askWithdraw() (*confirmation, error) {
 	x, err := f.peerNamed(f.values.Get(paramPeer))
-	q := f.aboutPeer(
-		newConfirmation("Withdraw the request", say("No longer ask {} to drain?", x.InstanceID)),
+	q := f.peerConfirmation(
+		newConfirmation("Withdraw the request", textf("No longer ask {} to drain?", x.InstanceID)),
 		&x,
 		drainState(&x)...)
 	q.Effects = nodes(
@@ -92,10 +92,10 @@ func (f *form) askWithdraw() (*confirmation, error) {
 	if x.Shutdown != nil {
 		q.Blocked = "It has announced its shutdown already. To keep it, cancel the drain."
 	} else if len(x.Directives) == 0 {
-		q.already = sayOf("%s is not asked to drain", x.InstanceID)
+		q.noChangeMessage = withShortName("%s is not asked to drain", x.InstanceID)
 	}
 	q.do = func(ctx context.Context) (outcome, error) {
-		done := successOutcome(sayOf("%s is no longer asked to drain", x.InstanceID))
+		done := successOutcome(withShortName("%s is no longer asked to drain", x.InstanceID))
 		return done, f.Service.WithdrawDrain(ctx, keyOf(&x))
 	}
 	return q, nameNotFound(err, "worker")
@@ -105,8 +105,8 @@ func (f *form) askWithdraw() (*confirmation, error) {
 func (f *form) askCancelDrain() (*confirmation, error) {
 	x, err := f.peerNamed(f.values.Get(paramPeer))
 	n := cmp.Or(x.Shutdown, &query.ShutdownView{})
-	q := f.aboutPeer(
-		newConfirmation("Cancel the drain", say("Cancel the drain of {}?", x.InstanceID)),
+	q := f.peerConfirmation(
+		newConfirmation("Cancel the drain", textf("Cancel the drain of {}?", x.InstanceID)),
 		&x,
 		n.ReceivedAt.String(),
 		n.Deadline.String(),
@@ -118,13 +118,13 @@ func (f *form) askCancelDrain() (*confirmation, error) {
 		"This does not keep the worker from leaving. If it leaves, it turns stale.",
 	)
 	if x.Shutdown == nil {
-		q.already = sayOf("%s is not draining", x.InstanceID)
+		q.noChangeMessage = withShortName("%s is not draining", x.InstanceID)
 	} else if x.Status == model.StatusTerminated {
 		_, q.Blocked = describeError(model.ErrPeerTerminated)
 	}
 	q.do = func(ctx context.Context) (outcome, error) {
 		_, err := f.Service.CancelDrain(ctx, keyOf(&x))
-		return successOutcome(sayOf("The drain of %s is cancelled", x.InstanceID)), err
+		return successOutcome(withShortName("The drain of %s is cancelled", x.InstanceID)), err
 	}
 	return q, nameNotFound(err, "worker")
 }

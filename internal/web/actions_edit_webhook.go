@@ -19,7 +19,7 @@ const (
 const listSeparator = ", "
 
 func (f *form) askEditWebhook() (*confirmation, error) {
-	q, w, err := f.aboutWebhook("Save", "Edit {}", "Its pending deliveries use the new settings.")
+	q, w, err := f.webhookConfirmation("Save", "Edit {}", "Its pending deliveries use the new settings.")
 	q.seen = digest(w.ID, w.UpdatedAt.String())
 	q.Facts = nil
 	isBroken := !w.Enabled && !w.BrokenSince.IsZero()
@@ -86,7 +86,7 @@ func (f *form) changedList(param string, old []string) *[]string {
 }
 
 func (f *form) askRemoveWebhook() (*confirmation, error) {
-	q, w, err := f.aboutWebhook("Remove", "Remove {}?",
+	q, w, err := f.webhookConfirmation("Remove", "Remove {}?",
 		"It is not called any more, and its pending deliveries are dropped.", "This cannot be undone.")
 	q.Danger = true
 	q.do = func(ctx context.Context) (outcome, error) {

@@ -52,7 +52,7 @@ func readForm(w http.ResponseWriter, p *screen, name string) (*form, error) {
 		f.values = p.r.PostForm
 	}
 	f.back = localPath(f.values.Get(paramBack))
-	f.fixed = true
+	f.noLiveUpdates = true
 	f.params = objectFields(
 		f.values,
 	).set(

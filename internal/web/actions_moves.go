@@ -16,9 +16,9 @@ func (p *screen) moveActions(x *query.Placement) []views.Link {
 		return nil
 	}
 	which := pairValue(x.Group, x.Subscription)
-	links := p.action("Move", "move", paramSubscription, which)
+	links := p.actionLink("Move", "move", paramSubscription, which)
 	if x.PinnedTo != "" {
-		links = append(links, p.action("Unpin", "unpin", paramSubscription, which)...)
+		links = append(links, p.actionLink("Unpin", "unpin", paramSubscription, which)...)
 	}
 	return links
 }
@@ -42,7 +42,7 @@ func (f *form) askMove() (*confirmation, error) {
 	}
 	group, sub := x.Group, x.Subscription
 	key := model.SubscriptionKey{Group: group, Subscription: sub}
-	q := newConfirmation("Move", say("Move {} to another worker?", name(sub)), group, sub, x.Owner.ID)
+	q := newConfirmation("Move", textf("Move {} to another worker?", name(sub)), group, sub, x.Owner.ID)
 	q.Group = group
 	q.Facts = []views.Fact{
 		fact("Status", views.Badge(stateStatus(&x.Status))), fact("Runs on", f.peerLink(group, x.Owner.ID)),
@@ -53,7 +53,7 @@ func (f *form) askMove() (*confirmation, error) {
 	)
 	target := views.Field{Name: paramTarget, Label: "To", Hint: "The least loaded worker is first."}
 	for _, id := range f.Reader.MoveTargets(key, targetsOffered) {
-		target.Choices = append(target.Choices, views.Choice{Value: id, Label: lastOf(id, 36)})
+		target.Choices = append(target.Choices, views.Choice{Value: id, Label: nameTail(id, 36)})
 	}
 	if target.Choices == nil {
 		q.Blocked = "No other healthy worker offers it and has room."
@@ -62,7 +62,7 @@ func (f *form) askMove() (*confirmation, error) {
 	}
 	q.do = func(ctx context.Context) (outcome, error) {
 		_, err := f.Service.Move(ctx, key, f.values.Get(paramTarget))
-		return successOutcome(sayOf("Moving %s", sub)), err
+		return successOutcome(withShortName("Moving %s", sub)), err
 	}
 	return q, nil
 }
@@ -72,16 +72,16 @@ func (f *form) askUnpin() (*confirmation, error) {
 	if err != nil {
 		return nil, err
 	}
-	q := newConfirmation("Unpin", say("Unpin {}?", name(x.Subscription)), x.Group, x.Subscription, x.PinnedTo)
+	q := newConfirmation("Unpin", textf("Unpin {}?", name(x.Subscription)), x.Group, x.Subscription, x.PinnedTo)
 	q.Group = x.Group
 	q.Facts = []views.Fact{fact("Pinned to", f.peerLink(x.Group, x.PinnedTo))}
 	q.Effects = nodes("Balancing may move it again.")
 	if x.PinnedTo == "" {
-		q.already = sayOf("%s is not pinned", x.Subscription)
+		q.noChangeMessage = withShortName("%s is not pinned", x.Subscription)
 	}
 	q.do = func(ctx context.Context) (outcome, error) {
 		_, err := f.Service.Remedy(ctx, x.Group, []string{x.Subscription}, model.Remedy{Kind: model.RemedyUnpin})
-		return successOutcome(sayOf("%s is no longer pinned", x.Subscription)), err
+		return successOutcome(withShortName("%s is no longer pinned", x.Subscription)), err
 	}
 	return q, nil
 }
@@ -90,16 +90,16 @@ func (p *screen) cordonAction(x *query.Peer) []views.Link {
 	who := pairValue(x.Group, x.InstanceID)
 	switch {
 	case x.Cordon != nil:
-		return p.action("Uncordon", "uncordon", paramPeer, who)
+		return p.actionLink("Uncordon", "uncordon", paramPeer, who)
 	case x.Placed && x.Shutdown == nil:
-		return p.action("Cordon", "cordon", paramPeer, who)
+		return p.actionLink("Cordon", "cordon", paramPeer, who)
 	}
 	return nil
 }
 
 func (f *form) askCordon() (*confirmation, error) {
 	x, err := f.peerNamed(f.values.Get(paramPeer))
-	q := f.aboutPeer(newConfirmation("Cordon", say("Cordon {}?", name(x.InstanceID))), &x)
+	q := f.peerConfirmation(newConfirmation("Cordon", textf("Cordon {}?", name(x.InstanceID))), &x)
 	q.Fields = []views.Field{{Name: paramReason, Label: "Reason", Hint: "Optional; for other operators.", Max: "1024"}}
 	q.Effects = nodes(
 		"It hands its subscriptions over, gets no others, and keeps running.",
@@ -107,32 +107,33 @@ func (f *form) askCordon() (*confirmation, error) {
 		"The cordon outlasts a restart under the same id.",
 	)
 	if x.Cordon != nil {
-		q.already = sayOf("%s is cordoned already", x.InstanceID)
+		q.noChangeMessage = withShortName("%s is cordoned already", x.InstanceID)
 	}
 	q.do = func(ctx context.Context) (outcome, error) {
 		_, err := f.Service.Cordon(ctx, keyOf(&x), f.values.Get(paramReason))
-		return successOutcome(sayOf("%s is cordoned", x.InstanceID)), err
+		return successOutcome(withShortName("%s is cordoned", x.InstanceID)), err
 	}
 	return q, nameNotFound(err, "worker")
 }
 
 func (f *form) askUncordon() (*confirmation, error) {
 	x, err := f.peerNamed(f.values.Get(paramPeer))
-	q := f.aboutPeer(newConfirmation("Uncordon", say("Let {} get work again?", name(x.InstanceID))), &x)
+	q := f.peerConfirmation(newConfirmation("Uncordon", textf("Let {} get work again?", name(x.InstanceID))), &x)
 	q.Facts = append(q.Facts, f.cordonFact(&x))
 	q.Effects = nodes("It takes waiting subscriptions at once. Balancing gives it its share once the group has settled.")
 	if x.Cordon == nil {
-		q.already = sayOf("%s is not cordoned", x.InstanceID)
+		q.noChangeMessage = withShortName("%s is not cordoned", x.InstanceID)
 	}
 	q.do = func(ctx context.Context) (outcome, error) {
-		return successOutcome(sayOf("%s is no longer cordoned", x.InstanceID)), f.Service.Uncordon(ctx, keyOf(&x))
+		done := successOutcome(withShortName("%s is no longer cordoned", x.InstanceID))
+		return done, f.Service.Uncordon(ctx, keyOf(&x))
 	}
 	return q, nameNotFound(err, "worker")
 }
 
-func (m moment) cordonFact(x *query.Peer) views.Fact {
+func (m renderTime) cordonFact(x *query.Peer) views.Fact {
 	if x.Cordon == nil {
 		return fact("Cordoned", nil)
 	}
-	return fact("Cordoned", all(m.clock(x.Cordon.Since), below(name(x.Cordon.Reason))))
+	return fact("Cordoned", all(m.clock(x.Cordon.Since), subline(name(x.Cordon.Reason))))
 }

@@ -17,11 +17,11 @@ func (f *form) chooseOrphans() (*selection[query.Orphan], error) {
 		nouns: "orphans",
 		names: func(o *query.Orphan) (string, string, node) {
 			return o.Group, o.Subscription, all(views.Badge(causeOf(o)),
-				span("", say("{} left by {}", o.Subscription, f.peerLink(o.Group, o.InstanceID))))
+				span("", textf("{} left by {}", o.Subscription, f.peerLink(o.Group, o.InstanceID))))
 		},
 	}
 	if !f.has(paramAll) {
-		return c, c.tick(f.values[paramOrphan], func(id string) (query.Orphan, error) {
+		return c, c.loadSelected(f.values[paramOrphan], func(id string) (query.Orphan, error) {
 			o, err := f.Reader.Orphan(id)
 			return o, pick(o.State == model.OrphanResolved && !c.one, model.ErrNotFound, err)
 		})
@@ -32,20 +32,20 @@ func (f *form) chooseOrphans() (*selection[query.Orphan], error) {
 	if len(q.State) == 0 || q.State[0] == model.OrphanResolved {
 		q.State = unresolved()
 	}
-	return c, cmp.Or(err, c.all(f.Reader.Orphans(q)))
+	return c, cmp.Or(err, c.selectAll(f.Reader.Orphans(q)))
 }
 
 // aboutOrphan adds an orphan to a confirmation. A change of its state or claim invalidates that confirmation.
-func (f *form) aboutOrphan(q *confirmation, o *query.Orphan) *confirmation {
+func (f *form) orphanConfirmation(q *confirmation, o *query.Orphan) *confirmation {
 	claim := cmp.Or(o.Claim, &query.Claim{})
 	q.Group = o.Group
 	q.seen = digest(o.ID, string(o.State), claim.ID)
 	q.Facts = []views.Fact{
 		fact("Left by", name(o.InstanceID)), fact("Cause", causeOf(o).Label), fact("Open for", f.age(o.OpenedAt)),
-		fact("Claimed by", name(claim.Holder)), fact("Covered by", name(some(o.CoveredBy, 2))),
+		fact("Claimed by", name(claim.Holder)), fact("Covered by", name(joinFirst(o.CoveredBy, 2))),
 	}
 	if o.State == model.OrphanResolved {
-		q.already = fmt.Sprintf("%s is %s already", short(o.Subscription), spaced(o.Resolution))
+		q.noChangeMessage = fmt.Sprintf("%s is %s already", shortName(o.Subscription), enumWords(o.Resolution))
 	}
 	return q
 }
@@ -54,7 +54,7 @@ func (f *form) askDismiss() (*confirmation, error) {
 	c, err := f.chooseOrphans()
 	if err != nil || len(c.list) == 0 {
 		err = cmp.Or(err, pick(f.posted && !c.one, nil, notFoundError("orphan")))
-		return &confirmation{already: "They are resolved already"}, err
+		return &confirmation{noChangeMessage: "They are resolved already"}, err
 	}
 	q := c.newConfirmation("Dismiss", "Dismiss {}?")
 	holders := []string{}
@@ -71,16 +71,16 @@ func (f *form) askDismiss() (*confirmation, error) {
 			len(holders),
 			"1 claim is revoked, so {} must stop.",
 			"{} claims are revoked, so {} must stop.",
-			some(holders, namesShown),
+			joinFirst(holders, namesShown),
 		),
 		"A new orphan opens when a worker that serves the subscription leaves or drops it.",
 	)
 	q.Fields = []views.Field{{Name: paramReason, Label: "Reason", Hint: "Optional; kept with the record.", Max: "1024"}}
 	if o := c.single(); o != nil {
-		f.aboutOrphan(q, o)
+		f.orphanConfirmation(q, o)
 	}
 	q.do = func(ctx context.Context) (outcome, error) {
-		return c.each(resultMessages{done: "%s is dismissed", many: "%s dismissed"},
+		return c.applyToEach(resultMessages{done: "%s is dismissed", many: "%s dismissed"},
 			func(o *query.Orphan) (bool, error) {
 				_, err := f.Service.DismissOrphan(ctx, o.ID, f.values.Get(paramReason))
 				return true, err

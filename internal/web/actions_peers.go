@@ -30,19 +30,19 @@ func (f *form) choosePeers() (*chosenPeers, error) {
 		return x.Group, x.InstanceID, all(views.Badge(peerStatus(x)), f.peerLink(x.Group, x.InstanceID))
 	}}
 	if !f.has(paramAll) {
-		return c, c.tick(f.values[paramPeer], f.peerNamed)
+		return c, c.loadSelected(f.values[paramPeer], f.peerNamed)
 	}
 	v, err := parseView("/peers", f.values)
 	q := v.peerQuery()
 	q.Order = ""
 	q.OrderLabel = ""
 	q.Page = model.Page{Limit: listLimit}
-	return c, cmp.Or(err, c.all(f.Reader.Peers(q)))
+	return c, cmp.Or(err, c.selectAll(f.Reader.Peers(q)))
 }
 
 // aboutPeer adds a worker to a confirmation. A restart of the worker, or a change of the given state, invalidates that
 // confirmation.
-func (f *form) aboutPeer(q *confirmation, x *query.Peer, state ...string) *confirmation {
+func (f *form) peerConfirmation(q *confirmation, x *query.Peer, state ...string) *confirmation {
 	q.Group = x.Group
 	q.seen = digest(append(state, x.Group, x.InstanceID, x.Incarnation)...)
 	q.Facts = []views.Fact{
@@ -62,7 +62,8 @@ func hasEnded(x *query.Peer) bool {
 func (f *form) askForget() (*confirmation, error) {
 	c, err := f.choosePeers()
 	if err != nil || len(c.list) == 0 {
-		return &confirmation{already: "Forgotten already"}, cmp.Or(err, pick(f.posted, nil, notFoundError("worker")))
+		err = cmp.Or(err, pick(f.posted, nil, notFoundError("worker")))
+		return &confirmation{noChangeMessage: "Forgotten already"}, err
 	}
 	chosen := len(c.list)
 	ended := slices.DeleteFunc(slices.Clone(c.list), func(x query.Peer) bool { return !hasEnded(&x) })
@@ -88,12 +89,15 @@ func (f *form) askForget() (*confirmation, error) {
 		"1 more worker is running, and is left as it is.",
 		"{} more workers are running, and are left as they are."))...)
 	if x := c.single(); x != nil {
-		f.aboutPeer(q, x, string(x.Status), strconv.Itoa(x.OpenOrphans))
+		f.peerConfirmation(q, x, string(x.Status), strconv.Itoa(x.OpenOrphans))
 	}
 	q.do = func(ctx context.Context) (outcome, error) {
-		return c.each(resultMessages{done: "%s is forgotten", many: "%s forgotten"}, func(x *query.Peer) (bool, error) {
-			return true, f.Service.RemovePeer(ctx, keyOf(x))
-		})
+		return c.applyToEach(
+			resultMessages{done: "%s is forgotten", many: "%s forgotten"},
+			func(x *query.Peer) (bool, error) {
+				return true, f.Service.RemovePeer(ctx, keyOf(x))
+			},
+		)
 	}
 	return q, nil
 }

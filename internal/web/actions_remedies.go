@@ -14,26 +14,26 @@ import (
 )
 
 // remedyWords are the texts of one remedy. In title and done, {} and %s stand for the subscriptions.
-type remedyWords struct {
+type remedyTexts struct {
 	button, title, done string
 	// needless is the message for a remedy that has changed nothing.
-	needless string
+	noChange string
 	effects  []any
 	danger   bool
 }
 
-func wordsOf(kind model.RemedyKind) remedyWords {
-	return map[model.RemedyKind]remedyWords{
+func remedyTextsOf(kind model.RemedyKind) remedyTexts {
+	return map[model.RemedyKind]remedyTexts{
 		model.RemedyPause: {
 			button: "Pause", title: "Pause {}?", done: "Paused %s", danger: true,
-			needless: "It is paused already, or gone",
+			noChange: "It is paused already, or gone",
 			effects: []any{
 				"A worker that got it from coordsvc stops it. A worker that chose it itself keeps running it.",
 				"Until the pause ends, it counts as neither unserved nor stalled.",
 			},
 		},
 		model.RemedyResume: {
-			button: "Resume", title: "Resume {}?", done: "Resumed %s", needless: "It no longer exists",
+			button: "Resume", title: "Resume {}?", done: "Resumed %s", noChange: "It no longer exists",
 			effects: []any{
 				"It goes to a worker with room, and raises its alarm if none serves it.",
 				"If you resume a single subscription, its earlier failures and crashes no longer count.",
@@ -41,7 +41,7 @@ func wordsOf(kind model.RemedyKind) remedyWords {
 		},
 		model.RemedyRetry: {
 			button: "Try now", title: "Try {} now?", done: "Ended the wait of %s",
-			needless: "It is being tried already",
+			noChange: "It is being tried already",
 			effects: []any{
 				"It starts at once on a worker with room. If it fails again, the next wait is longer.",
 				"Its alarm ends when a run has lasted.",
@@ -49,7 +49,7 @@ func wordsOf(kind model.RemedyKind) remedyWords {
 		},
 		model.RemedyRestart: {
 			button: "Restart elsewhere", title: "Restart {} on another worker?", done: "Restarting %s",
-			needless: "It has no running owner now",
+			noChange: "It has no running owner now",
 			effects: []any{
 				"Its owner stops it. Another worker then starts it, with a new fencing token.",
 				"If no other worker has room, the same one starts it again.",
@@ -57,12 +57,12 @@ func wordsOf(kind model.RemedyKind) remedyWords {
 		},
 		model.RemedyRun: {
 			button: "Run now", title: "Run {} now?", done: "Asked for a step of %s",
-			needless: "It is paused, or its worker's package is too old for this",
+			noChange: "It is paused, or its worker's package is too old for this",
 			effects:  []any{"Its owner runs one more step, after any that is under way.", "Its schedule stays."},
 		},
 		model.RemedyForce: {
 			button: "Force handover", title: "Force the handover of {}?", done: "Forced the handover of %s",
-			needless: "Its owner has stopped it meanwhile", danger: true,
+			noChange: "Its owner has stopped it meanwhile", danger: true,
 			effects: []any{
 				"The next worker starts it, although the old one may still run it.",
 				"Only the fencing token then protects your data.",
@@ -74,7 +74,7 @@ func wordsOf(kind model.RemedyKind) remedyWords {
 // remediesFor returns the operator's actions that can help a subscription in its state, the most promising first.
 func remediesFor(x *query.Placement) []model.RemedyKind {
 	switch {
-	case x.Phase == "": // it is not declared
+	case x.Phase == "": // the subscription is not part of a workload
 		return nil
 	case x.Status.StopsLate && x.Pause != nil:
 		return []model.RemedyKind{model.RemedyForce, model.RemedyResume}
@@ -88,23 +88,23 @@ func remediesFor(x *query.Placement) []model.RemedyKind {
 		return []model.RemedyKind{model.RemedyRetry, model.RemedyPause}
 	case x.Status.State == health.Served && (x.Step != nil || x.Checkpoint != nil && !x.Checkpoint.SteppedAt.IsZero()):
 		return []model.RemedyKind{model.RemedyRun, model.RemedyRestart, model.RemedyPause}
-	case x.Running(), x.AtWork():
+	case x.Running(), x.IsWorking():
 		return []model.RemedyKind{model.RemedyRestart, model.RemedyPause}
 	}
 	return []model.RemedyKind{model.RemedyPause}
 }
 
 // remedies returns the links for remediesFor. pairs are the query parameters that name the subscriptions to act on.
-func (p *screen) remedies(x *query.Placement, pairs ...string) (links []views.Link) {
+func (p *screen) remedyLinks(x *query.Placement, pairs ...string) (links []views.Link) {
 	for _, kind := range remediesFor(x) {
-		action := pick(kind == model.RemedyRetry, "try-now", string(kind)) // "retry" is for a webhook's delivery
-		links = append(links, p.action(wordsOf(kind).button, action, pairs...)...)
+		action := pick(kind == model.RemedyRetry, "try-now", string(kind))
+		links = append(links, p.actionLink(remedyTextsOf(kind).button, action, pairs...)...)
 	}
 	return links
 }
 
 func (p *screen) remediesOf(x *query.Placement) []views.Link {
-	return p.remedies(x, paramSubscription, pairValue(x.Group, x.Subscription))
+	return p.remedyLinks(x, paramSubscription, pairValue(x.Group, x.Subscription))
 }
 
 // askRemedy returns the confirmation for pausing, resuming, retrying or restarting. It applies to one subscription, to
@@ -119,20 +119,20 @@ func askRemedy(kind model.RemedyKind) func(*form) (*confirmation, error) {
 		if err != nil {
 			return nil, nameNotFound(err, "declared subscription")
 		}
-		words := wordsOf(kind)
-		subject := pick(len(names) == 1, name(names[0]), say("{} subscriptions", len(names)))
-		q := newConfirmation(words.button, say(words.title, subject), append([]string{group}, names...)...)
+		words := remedyTextsOf(kind)
+		subject := pick(len(names) == 1, name(names[0]), textf("{} subscriptions", len(names)))
+		q := newConfirmation(words.button, textf(words.title, subject), append([]string{group}, names...)...)
 		q.Group = group
 		q.Danger = words.danger
 		q.Effects = nodes(words.effects...)
-		q.needsToken = kind == model.RemedyRestart || kind == model.RemedyRun // the state would not show a repeat
+		q.needsToken = kind == model.RemedyRestart || kind == model.RemedyRun
 		if len(names) == 1 {
 			q.Facts = []views.Fact{
 				fact("Status", views.Badge(stateStatus(&first.Status))), fact("Cause", f.cause(&first)),
 			}
-			q.already = whyNoEffect(kind, &first)
+			q.noChangeMessage = whyNoEffect(kind, &first)
 		} else {
-			q.Facts = []views.Fact{fact("Subscriptions", few(names, len(names), namedInList, name))}
+			q.Facts = []views.Fact{fact("Subscriptions", firstFew(names, len(names), namedInList, name))}
 		}
 		if kind == model.RemedyPause {
 			q.Fields = f.pauseFields()
@@ -146,13 +146,13 @@ func askRemedy(kind model.RemedyKind) func(*form) (*confirmation, error) {
 func whyNoEffect(kind model.RemedyKind, x *query.Placement) string {
 	switch {
 	case kind == model.RemedyPause && x.Pause != nil:
-		return sayOf("%s is paused already", x.Subscription)
+		return withShortName("%s is paused already", x.Subscription)
 	case kind == model.RemedyResume && x.Pause == nil && !x.Resting:
-		return sayOf("%s is not paused", x.Subscription)
+		return withShortName("%s is not paused", x.Subscription)
 	case kind == model.RemedyRun && x.Pause != nil:
-		return sayOf("%s is paused. Resume it first", x.Subscription)
+		return withShortName("%s is paused. Resume it first", x.Subscription)
 	case kind == model.RemedyRun && x.Step == nil:
-		return sayOf("The package that runs %s is too old for this. Upgrade its workers", x.Subscription)
+		return withShortName("The package that runs %s is too old for this. Upgrade its workers", x.Subscription)
 	}
 	return ""
 }
@@ -178,7 +178,8 @@ func (f *form) chosenSubscriptions() (group string, names []string, err error) {
 
 func (f *form) pauseFields() []views.Field {
 	fields := []views.Field{
-		field(paramFor, "For", "1h", "1 hour", "15m", "15 minutes", "24h", "24 hours", "0s", "Until it is resumed"),
+		selectField(paramFor, "For",
+			"1h", "1 hour", "15m", "15 minutes", "24h", "24 hours", "0s", "Until it is resumed"),
 		{Name: paramReason, Label: "Reason", Hint: "Required", Required: true, Max: "255"},
 	}
 	if f.values.Get(paramAll) != "" {
@@ -201,19 +202,19 @@ func (f *form) remedy(ctx context.Context, kind model.RemedyKind, group string, 
 	only := strings.TrimSpace(f.values.Get(paramSubs))
 	m.InBulk = f.values.Get(paramSubscription) == "" && only == ""
 	if only != "" {
-		names, err = f.Service.Choose(group, splitList(only))
+		names, err = f.Service.ExpandNames(group, splitList(only))
 		if errors.Is(err, model.ErrNotFound) {
-			return outcome{}, unprocessable(capital(err.Error()), "Check the names.")
+			return outcome{}, unprocessable(capitalise(err.Error()), "Check the names.")
 		} else if err != nil {
 			return outcome{}, err
 		}
 	}
 	changed, err := f.Service.Remedy(ctx, group, names, m)
 	if err != nil || len(changed) == 0 {
-		return unchanged(wordsOf(kind).needless), err
+		return unchanged(remedyTextsOf(kind).noChange), err
 	}
-	what := pick(len(changed) == 1, changed[0], counted(len(changed), "", "subscriptions"))
-	out := successOutcome(sayOf(wordsOf(kind).done, what))
+	what := pick(len(changed) == 1, changed[0], countNoun(len(changed), "", "subscriptions"))
+	out := successOutcome(withShortName(remedyTextsOf(kind).done, what))
 	out.objects = len(changed)
 	return out, nil
 }

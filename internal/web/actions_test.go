@@ -163,7 +163,7 @@ func TestAct_EveryActionIsAskedThenDoneThenTold(t *testing.T) {
 			var counted []string
 			h, err := New(Options{
 				Service: s, Reader: s, Webhooks: s.hooks, Now: func() time.Time { return now },
-				Acted: func(action string, _ int) { counted = append(counted, action) },
+				OnAction: func(action string, _ int) { counted = append(counted, action) },
 			})
 			require.NoError(t, err)
 			action, _, _ := strings.Cut(strings.TrimPrefix(test.path, "/actions/"), "?")

@@ -11,9 +11,9 @@ import (
 )
 
 // aboutWebhook returns a confirmation about the webhook that the form names.
-func (f *form) aboutWebhook(button, title string, effects ...any) (*confirmation, *webhook.Webhook, error) {
+func (f *form) webhookConfirmation(button, title string, effects ...any) (*confirmation, *webhook.Webhook, error) {
 	w, err := f.Webhooks.Get(f.values.Get(paramWebhook))
-	q := newConfirmation(button, say(title, w.URL), w.ID, w.DisabledAt.String())
+	q := newConfirmation(button, textf(title, w.URL), w.ID, w.DisabledAt.String())
 	q.Effects = nodes(effects...)
 	q.Facts = []views.Fact{
 		fact("State", f.endpointState(&w)), fact("Pending", w.Counts.Pending), fact("Description", name(w.Description)),
@@ -22,7 +22,7 @@ func (f *form) aboutWebhook(button, title string, effects ...any) (*confirmation
 }
 
 func (f *form) askTest() (*confirmation, error) {
-	q, w, err := f.aboutWebhook("Send a test", "Send a test to {}?",
+	q, w, err := f.webhookConfirmation("Send a test", "Send a test to {}?",
 		"One signed event of the type webhook.test is sent, without retries.", "The delivery log shows the answer.")
 	q.needsToken = true
 	q.do = func(ctx context.Context) (outcome, error) {
@@ -36,14 +36,14 @@ func (f *form) askTest() (*confirmation, error) {
 
 // askRotate gives an endpoint a new secret, which is shown once.
 func (f *form) askRotate() (*confirmation, error) {
-	q, w, err := f.aboutWebhook("Rotate the secret", "Rotate the secret of {}?",
+	q, w, err := f.webhookConfirmation("Rotate the secret", "Rotate the secret of {}?",
 		"The next page shows the new secret once. Give it to the receiver.",
 		"Until the overlap ends, every delivery carries the signatures of both secrets.")
 	// A form that is sent twice, even to another replica, must not discard a secret that still signs.
 	q.seen = digest(w.ID, w.UpdatedAt.String(), w.OldSecretExpiresAt.String())
 	q.needsToken = true
 	q.Danger = true
-	q.Fields = []views.Field{field(paramOverlap, "Overlap",
+	q.Fields = []views.Field{selectField(paramOverlap, "Overlap",
 		"24h", "24 hours", "1h", "1 hour", "168h", "7 days", "0s", "None: the old secret leaked")}
 	q.Warnings = nodes(
 		when(
@@ -57,23 +57,23 @@ func (f *form) askRotate() (*confirmation, error) {
 			return outcome{}, err
 		}
 		rotated, err := f.Webhooks.RotateSecret(ctx, w.ID, webhook.RotateSecret{Overlap: &overlap})
-		old := cmp.Or(say("The old one also signs until {}.", f.clock(rotated.OldSecretExpiresAt)),
-			say("The old one is revoked."))
+		old := cmp.Or(textf("The old one also signs until {}.", f.clock(rotated.OldSecretExpiresAt)),
+			textf("The old one is revoked."))
 		next := []views.Link{{Label: "I have it", Href: f.BasePath + f.back}}
-		page := secretOnce(say("The new secret of {}", w.URL), rotated.Secret, old, next)
+		page := secretPage(textf("The new secret of {}", w.URL), rotated.Secret, old, next)
 		return outcome{objects: 1, secret: page}, err
 	}
 	return q, err
 }
 
 func (f *form) askEnable() (*confirmation, error) {
-	q, w, err := f.aboutWebhook("Enable", "Enable {}?", "It gets new events, and its pending deliveries.",
+	q, w, err := f.webhookConfirmation("Enable", "Enable {}?", "It gets new events, and its pending deliveries.",
 		"It gets the open alarms, but no other event from the time while it was disabled.")
 	return f.switchWebhook(q, w, true), err
 }
 
 func (f *form) askDisable() (*confirmation, error) {
-	q, w, err := f.aboutWebhook(
+	q, w, err := f.webhookConfirmation(
 		"Disable",
 		"Disable {}?",
 		"It is not called any more. New events are not sent to it, not even later.",
@@ -85,7 +85,7 @@ func (f *form) askDisable() (*confirmation, error) {
 func (f *form) switchWebhook(q *confirmation, w *webhook.Webhook, on bool) *confirmation {
 	result := pick(on, "The webhook is enabled", "The webhook is disabled")
 	q.Danger = !on
-	q.already = pick(on && w.Enabled || !on && !mayDisable(w), result, "")
+	q.noChangeMessage = pick(on && w.Enabled || !on && !mayDisable(w), result, "")
 	q.do = func(ctx context.Context) (outcome, error) {
 		_, err := f.Webhooks.Patch(ctx, w.ID, webhook.Patch{Enabled: &on})
 		return successOutcome(result), err
@@ -98,7 +98,7 @@ const retryEffect = "A retry is due at once, with a fresh schedule. It keeps its
 func (f *form) askRetry() (*confirmation, error) {
 	d, err := f.Webhooks.Delivery(f.values.Get(paramMessage))
 	w, gone := f.Webhooks.Get(d.WebhookID)
-	q := newConfirmation("Retry now", say("Deliver {} again?", string(d.EventType)), d.ID, d.Status())
+	q := newConfirmation("Retry now", textf("Deliver {} again?", string(d.EventType)), d.ID, d.Status())
 	q.Effects = nodes(retryEffect)
 	q.Facts = []views.Fact{
 		fact(
@@ -121,7 +121,7 @@ func (f *form) askRetry() (*confirmation, error) {
 
 // askRetryAll retries an endpoint's dead deliveries, up to listLimit in one step.
 func (f *form) askRetryAll() (*confirmation, error) {
-	q, w, err := f.aboutWebhook(
+	q, w, err := f.webhookConfirmation(
 		"Retry all dead",
 		"Retry the dead deliveries of {}?",
 		retryEffect,
@@ -135,18 +135,18 @@ func (f *form) askRetryAll() (*confirmation, error) {
 		webhook.DeliveriesRequest{Page: model.Page{Limit: listLimit}, Status: state.DeliveryDead},
 	)
 	q.Facts = append(q.Facts, fact("Dead", dead.Total))
-	q.Warnings = nodes(when(dead.Total > listLimit, say("One step retries {}. Repeat it for the rest.", listLimit)))
+	q.Warnings = nodes(when(dead.Total > listLimit, textf("One step retries {}. Repeat it for the rest.", listLimit)))
 	if !w.Enabled {
 		_, q.Blocked = describeError(webhook.ErrWebhookDisabled)
 	} else if len(dead.Items) == 0 {
-		q.already = "No delivery is dead"
+		q.noChangeMessage = "No delivery is dead"
 	}
 	c := selection[state.Delivery]{
 		noun: "delivery", nouns: "deliveries", list: dead.Items,
 		names: func(d *state.Delivery) (string, string, node) { return "", d.ID, nil },
 	}
 	q.do = func(ctx context.Context) (outcome, error) {
-		return c.each(resultMessages{many: "%s due now"}, func(d *state.Delivery) (bool, error) {
+		return c.applyToEach(resultMessages{many: "%s due now"}, func(d *state.Delivery) (bool, error) {
 			_, err := f.Webhooks.Retry(ctx, d.ID)
 			return true, err
 		})

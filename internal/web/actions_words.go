@@ -28,7 +28,7 @@ func describeError(err error) (status int, text string) {
 	case errors.As(err, &wrong):
 		parts := make([]string, len(wrong.Fields))
 		for i, f := range wrong.Fields {
-			parts[i] = capital(strings.ReplaceAll(strings.TrimPrefix(f.Pointer, "/"), "_", " ")) + " " + f.Detail
+			parts[i] = capitalise(strings.ReplaceAll(strings.TrimPrefix(f.Pointer, "/"), "_", " ")) + " " + f.Detail
 		}
 		return http.StatusUnprocessableEntity, strings.Join(parts, "; ") + "."
 	case errors.As(err, &gone):
@@ -47,15 +47,15 @@ func describeError(err error) (status int, text string) {
 		return http.StatusConflict,
 			"Its drain has ended, so it cannot be cancelled. Start the worker again, or forget the worker."
 	case errors.Is(err, model.ErrPlanChanged):
-		return http.StatusConflict, capital(err.Error()) + ". Nothing was assigned. Go back, and make another plan."
+		return http.StatusConflict, capitalise(err.Error()) + ". Nothing was assigned. Go back, and make another plan."
 	case errors.Is(err, model.ErrUnmovable), errors.Is(err, model.ErrNotPlaced):
-		return http.StatusConflict, capital(err.Error()) + "."
+		return http.StatusConflict, capitalise(err.Error()) + "."
 	case errors.Is(err, model.ErrEnded):
 		return http.StatusConflict, "It has ended already. Nothing is left to do."
 	case errors.Is(err, webhook.ErrWebhookDisabled):
 		return http.StatusConflict, "The webhook is disabled. Enable it first. Its pending deliveries are then sent."
 	case errors.Is(err, model.ErrLimit):
-		return http.StatusTooManyRequests, capital(err.Error()) + "."
+		return http.StatusTooManyRequests, capitalise(err.Error()) + "."
 	case errors.Is(err, model.ErrUnavailable), errors.Is(err, model.ErrGap):
 		return http.StatusServiceUnavailable,
 			"The store is unavailable, so the change may or may not be saved. Try again; doing it twice does no harm."
@@ -81,4 +81,4 @@ func nameNotFound(err error, noun string) error {
 }
 
 // sayOf puts a name into a sentence of plain text.
-func sayOf(sentence, name string) string { return fmt.Sprintf(sentence, short(name)) }
+func withShortName(sentence, name string) string { return fmt.Sprintf(sentence, shortName(name)) }

@@ -10,7 +10,7 @@ const alarmsShown = 100
 
 // alarm is an open alarm with its group.
 type alarm struct {
-	health.Trouble
+	health.Problem
 
 	group string
 	level health.Level
@@ -20,7 +20,7 @@ type alarm struct {
 func (p *screen) alarms() []node {
 	var open []alarm
 	for _, g := range worstFirst(p.groupsListed()) {
-		for _, t := range g.Health.Troubles {
+		for _, t := range g.Health.Problems {
 			open = append(open, alarm{t, g.Group, g.Health.Level})
 		}
 	}
@@ -31,18 +31,18 @@ func (p *screen) alarms() []node {
 		{Name: "For", Width: views.WidthShare},
 	}
 	t := tableExcerpt(p, "alarms", "Open alarms", layout, listOf(open, alarmsShown), func(a *alarm) views.Row {
-		what := all(p.linkTo(p.troubleView(a.group, &a.Trouble), name(capital(a.What))), below(name(a.group)))
+		what := all(p.linkTo(p.alarmDetailsURL(a.group, &a.Problem), name(capitalise(a.What))), subline(name(a.group)))
 		return row(elementID("al", a.group, string(a.Event)), what, views.Badge(levelStatus(a.level)),
-			all(name(a.Cause), below(withCommands(a.Advice))), p.age(a.Since))
+			all(name(a.Cause), subline(withCommands(a.Advice))), p.age(a.Since))
 	})
 	none := pick(len(p.sum.ServiceAlarms) == 0, "Nothing needs attention.", "No group has an alarm.")
-	return columns([]node{t.or(none).note(p.noWebhookNote()), p.silences()}, p.events(eventFilter{
+	return columns([]node{t.ifEmpty(none).note(p.noWebhookNote()), p.silences()}, p.events(eventFilter{
 		types: "subscription.* group.*", none: "No alarm was raised recently.",
 	}))
 }
 
 // troubleView returns the URL of the page with an alarm's details.
-func (v view) troubleView(group string, t *health.Trouble) view {
+func (v view) alarmDetailsURL(group string, t *health.Problem) view {
 	if flag := workerFlag(t); flag != "" {
 		return v.at("/peers", paramGroup, group, paramFlag, flag)
 	}
@@ -50,7 +50,7 @@ func (v view) troubleView(group string, t *health.Trouble) view {
 }
 
 // workerFlag returns the filter for the workers that an alarm counts, or "" if the alarm is not about workers.
-func workerFlag(t *health.Trouble) string {
+func workerFlag(t *health.Problem) string {
 	return map[model.EventType]string{
 		model.EventSubscriptionStuck: flagStuck, model.EventSubscriptionOverdue: flagOverdue,
 	}[t.Event]
@@ -58,10 +58,10 @@ func workerFlag(t *health.Trouble) string {
 
 // noWebhookNote returns a note that no webhook passes the alarms on, or nil if there is a webhook.
 func (p *screen) noWebhookNote() node {
-	if p.reader.bound() {
+	if p.reader.isLimited() {
 		return nil
 	}
 	list, err := p.Webhooks.List(model.Page{Limit: 1})
 	return when(err == nil && list.Total == 0,
-		say("No webhook passes alarms on. {}", p.linkTo(p.at("/webhooks"), "Add one")))
+		textf("No webhook passes alarms on. {}", p.linkTo(p.at("/webhooks"), "Add one")))
 }

@@ -38,11 +38,11 @@ func (p *screen) assignments() []node {
 			links(
 				p.toggle(paramShow, "with ended", "open only"),
 			).
-			or(
+			ifEmpty(
 				pick(ended, "No assignments are stored.", "No assignment waits for its target."),
 			),
 		table(p, paramClaims, "Claims", claimColumns(), claims, p.claimRow).
-			or(pick(ended, "No claims are stored.", "No active claims.")),
+			ifEmpty(pick(ended, "No claims are stored.", "No active claims.")),
 		p.planTable(),
 	}, p.events(eventFilter{types: "assignment.* orphan.claimed orphan.resolved"}))
 }
@@ -75,11 +75,15 @@ func (p *screen) assignmentRow(a *state.Assignment) views.Row {
 			model.AssignmentPending: toneAttention, model.AssignmentDelivered: toneChanging,
 			model.AssignmentCovered:      toneGood,
 			model.AssignmentAcknowledged: toneGood, model.AssignmentExpired: toneNeutral,
-		}), when(a.Priority != 0, below(say("priority {}", a.Priority)))),
-		all(p.peerLink(a.Group, a.Target),
-			below(pick(a.Source == model.PlanSource, say("by a plan"), say("from {}", p.peerLink(a.Group, a.Source))))),
+		}), when(a.Priority != 0, subline(textf("priority {}", a.Priority)))),
+		all(
+			p.peerLink(a.Group, a.Target),
+			subline(
+				pick(a.Source == model.PlanSource, textf("by a plan"), textf("from {}", p.peerLink(a.Group, a.Source))),
+			),
+		),
 		all(p.ago(a.AssignedAt),
-			below(cmp.Or(say("ended {}", p.ago(a.EndedAt)), say("valid {}", p.countdown(a.ExpiresAt, false))))))
+			subline(cmp.Or(textf("ended {}", p.ago(a.EndedAt)), textf("valid {}", p.countdown(a.ExpiresAt, false))))))
 }
 
 func (p *screen) claimRow(c *query.Claim) views.Row {
@@ -97,10 +101,10 @@ func (p *screen) claimRow(c *query.Claim) views.Row {
 		st,
 		all(
 			p.peerLink(c.Group, c.Holder),
-			below(say("fencing token {}", c.Token)),
+			subline(textf("fencing token {}", c.Token)),
 			rowActions(p.releaseAction(c), c.Subscription),
 		),
-		all(p.ago(c.ClaimedAt), below(pick(c.Active(), p.claimProgress(c), say("ended {}", p.ago(c.EndedAt))))),
+		all(p.ago(c.ClaimedAt), subline(pick(c.Active(), p.claimProgress(c), textf("ended {}", p.ago(c.EndedAt))))),
 	)
 }
 
@@ -108,13 +112,18 @@ func (p *screen) releaseAction(c *query.Claim) []views.Link {
 	if c == nil || !c.Active() {
 		return nil
 	}
-	return p.action("Release", "release", paramClaim, c.ID)
+	return p.actionLink("Release", "release", paramClaim, c.ID)
 }
 
 // askRelease takes a claim from its holder.
 func (f *form) askRelease() (*confirmation, error) {
 	c, err := f.Reader.ClaimByID(f.values.Get(paramClaim))
-	q := newConfirmation("Release", say("Release the claim on {}?", c.Subscription), c.ID, strconv.FormatBool(c.Ready))
+	q := newConfirmation(
+		"Release",
+		textf("Release the claim on {}?", c.Subscription),
+		c.ID,
+		strconv.FormatBool(c.Ready),
+	)
 	q.Group = c.Group
 	q.Danger = true
 	q.Facts = []views.Fact{
@@ -123,13 +132,13 @@ func (f *form) askRelease() (*confirmation, error) {
 		fact("Fencing token", c.Token),
 	}
 	q.Effects = nodes("Any worker can then claim the subscription, and gets a larger fencing token.")
-	q.Warnings = nodes(when(c.Ready, say("{} may have started without reporting it. This does not stop it.", c.Holder)))
+	q.Warnings = nodes(when(c.Ready, textf("{} may have started without reporting it. This does not stop it.", c.Holder)))
 	if !c.Active() {
-		q.already = sayOf("The claim on %s has ended already", c.Subscription)
+		q.noChangeMessage = withShortName("The claim on %s has ended already", c.Subscription)
 	}
 	q.do = func(ctx context.Context) (outcome, error) {
 		_, err := f.Service.ReleaseClaim(ctx, c.ID)
-		return successOutcome(sayOf("The claim on %s is released", c.Subscription)), err
+		return successOutcome(withShortName("The claim on %s is released", c.Subscription)), err
 	}
 	return q, nameNotFound(err, "claim")
 }

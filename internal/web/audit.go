@@ -24,12 +24,12 @@ func (p *screen) audit() []node {
 		more := plural(len(r.Changes)-len(shown), "1 more is in GET /v1/audit.", "{} more are in GET /v1/audit.")
 		nameless := dim(pick(r.Via == model.ViaFile, "unknown", "no token"))
 		return row(elementID("au", r.ID), all(span("name", r.Action), p.inGroup(r.Group)),
-			all(cmp.Or(name(r.By), nameless), below(say("{} from {}", string(r.Via), r.Address))),
-			all(join("", each(shown, changeText)), below(more)), p.clock(r.At))
+			all(cmp.Or(name(r.By), nameless), subline(textf("{} from {}", string(r.Via), r.Address))),
+			all(join("", each(shown, changeText)), subline(more)), p.clock(r.At))
 	})
 	return []node{
 		p.filter("Search names, addresses and actions"),
-		t.or(p.unmatched("No change matches.", "No operator has changed anything yet.")),
+		t.ifEmpty(p.emptyListText("No change matches.", "No operator has changed anything yet.")),
 	}
 }
 
@@ -54,7 +54,7 @@ func changeText(c model.Change) node {
 	}
 	for _, field := range slices.Sorted(maps.Keys(pick(after == nil, before, after))) {
 		values := join(" → ", nodes(valueText(before[field]), valueText(after[field])))
-		lines = append(lines, below(say("{}: {}", spaced(field), values)))
+		lines = append(lines, subline(textf("{}: {}", enumWords(field), values)))
 	}
 	return block("", all(lines...))
 }

@@ -28,35 +28,35 @@ func (p *screen) banners() (list []node) {
 	if p.sum.Leader.Identity == "" {
 		add(
 			"leader",
-			say("No leader"),
-			say("Workers keep working, and their requests wait. This is the state at {}.",
+			textf("No leader"),
+			textf("Workers keep working, and their requests wait. This is the state at {}.",
 				p.clock(cmp.Or(p.AsOf(), p.sum.Now))),
 		)
 	}
 	for _, part := range p.sum.Parts {
 		if !part.Ready {
-			title := capital(part.Name) + pick(part.Name == "bus", " ("+part.Kind+")", "")
-			add(part.Name, say("{} unavailable", title), all(outageAdvice(part.Name), dim(name(part.Reason))))
+			title := capitalise(part.Name) + pick(part.Name == "bus", " ("+part.Kind+")", "")
+			add(part.Name, textf("{} unavailable", title), all(outageAdvice(part.Name), dim(name(part.Reason))))
 		}
 		if warning := part.Fill.Warning(); warning != "" {
-			add("filling", say("The store is filling up"), name(warning))
+			add("filling", textf("The store is filling up"), name(warning))
 		}
 	}
 	list = append(list, p.serviceAlarms()...)
-	if !p.isOverview { // the overview has it beside the orphans
+	if !p.isOverview { // the overview shows this banner beside the orphans
 		list = append(list, p.massStaleness())
 	}
 	silences := p.Webhooks.ActiveSilences()
 	for _, s := range silences[:min(len(silences), namesShown)] {
-		add(elementID("silence", s.ID), say("Deliveries are silenced"),
-			all(say("for {} until {}", silenceScope(&s), p.clock(s.Until)), dim(name(s.Reason))))
+		add(elementID("silence", s.ID), textf("Deliveries are silenced"),
+			all(textf("for {} until {}", silenceScope(&s), p.clock(s.Until)), dim(name(s.Reason))))
 	}
 	if more := len(silences) - namesShown; more > 0 {
 		add("silences", plural(more, "1 more silence", "{} more silences"), p.linkTo(p.at("/alarms"), "Show all"))
 	}
 	if p.sum.GraceUntil.After(p.sum.Now) {
-		list = append(list, banner("grace", views.ToneInfo, say("The service was interrupted"),
-			say("Workers that could not reach it do not turn stale before {}.", p.clock(p.sum.GraceUntil))))
+		list = append(list, banner("grace", views.ToneInfo, textf("The service was interrupted"),
+			textf("Workers that could not reach it do not turn stale before {}.", p.clock(p.sum.GraceUntil))))
 	}
 	return list
 }
@@ -67,11 +67,11 @@ func (p *screen) serviceAlarms() (list []node) {
 		id := elementID("service", strconv.Itoa(i))
 		switch t.Event { //nolint:exhaustive // see above
 		case model.EventDetectionSuspended:
-			list = append(list, banner(id, views.ToneWarn, say("Crash detection is suspended"),
+			list = append(list, banner(id, views.ToneWarn, textf("Crash detection is suspended"),
 				all("Workers that are shown as healthy may be down.", dim(withCommands(t.Cause)))))
 		case model.EventWebhookBroken:
 			list = append(list, banner(id, views.ToneWarn,
-				say(pick(p.sum.ReachesNobody, "Alarms reach nobody", "A webhook for people is broken")),
+				textf(pick(p.sum.ReachesNobody, "Alarms reach nobody", "A webhook for people is broken")),
 				all(withCommands(t.Cause), p.linkTo(p.at("/webhooks"), "Show the webhooks"))))
 		}
 	}
@@ -83,8 +83,11 @@ func (p *screen) massStaleness() node {
 	var list []node
 	for _, g := range p.groups() {
 		if !g.MassStaleUntil.IsZero() && g.InCrashLoops == 0 { // a crash loop explains the timeouts
-			list = append(list, banner(elementID("mass", g.Group), views.ToneWarn, say("Mass staleness in {}", g.Group),
-				say(text, p.clock(g.MassStaleUntil))))
+			list = append(
+				list,
+				banner(elementID("mass", g.Group), views.ToneWarn, textf("Mass staleness in {}", g.Group),
+					textf(text, p.clock(g.MassStaleUntil))),
+			)
 		}
 	}
 	return join("", list)

@@ -21,7 +21,7 @@ const (
 )
 
 // history has the data of a chart.
-type history struct {
+type chartData struct {
 	// rollout is nil for a group's last hour.
 	rollout *query.RolloutRecord
 	samples []state.Sample
@@ -33,15 +33,15 @@ type history struct {
 
 // groupChart draws a group's current rollout, or else its last hour.
 func (p *screen) groupChart(b *query.Board, drains []query.Peer) node {
-	h := history{rollout: b.Current(), samples: b.Hour, drains: drains}
+	h := chartData{rollout: b.Current(), samples: b.Hour, drains: drains}
 	if h.rollout != nil {
 		h.samples = h.rollout.Log.Samples
 	}
-	return p.chart(h.upTo(p.now, b.Segments))
+	return p.chart(h.extendTo(p.now, b.Segments))
 }
 
 // upTo continues the samples to the present, and chooses an axis with room for the drains' deadlines.
-func (h history) upTo(now time.Time, present state.Segments) *history {
+func (h chartData) extendTo(now time.Time, present state.Segments) *chartData {
 	began := now
 	if h.rollout != nil {
 		began = h.rollout.Start()
@@ -50,7 +50,7 @@ func (h history) upTo(now time.Time, present state.Segments) *history {
 	}
 	past := now.Sub(began)
 	ahead := past / 10
-	for i := range h.drains { // a long drain must not squeeze the past
+	for i := range h.drains { // limited, so that one long drain does not compress the rest of the chart
 		ahead = max(ahead, min(h.drains[i].Shutdown.Deadline.Sub(now), max(past, 45*time.Second)))
 	}
 	length := axisFor(past + ahead)
@@ -78,29 +78,35 @@ func axisFor(covered time.Duration) time.Duration {
 }
 
 // endedHistory spreads a rollout over the whole axis, with a margin that shows its last sample.
-func endedHistory(r *query.RolloutRecord) *history {
+func endedRolloutChart(r *query.RolloutRecord) *chartData {
 	end := r.EndedAt
 	if n := len(r.Log.Samples); n > 0 {
 		end = model.Later(end, r.Log.Samples[n-1].Time())
 	}
 	end = end.Add(max(end.Sub(r.Start())/20, time.Second))
-	return &history{rollout: r, samples: r.Log.Samples, from: r.Start(), to: end, until: end}
+	return &chartData{rollout: r, samples: r.Log.Samples, from: r.Start(), to: end, until: end}
 }
 
 // x returns a time's position on the axis, from 0 to 1.
-func (h *history) x(t time.Time) float64 {
+func (h *chartData) x(t time.Time) float64 {
 	return min(max(float64(t.Sub(h.from))/float64(h.to.Sub(h.from)), 0), 1)
 }
 
-func (p *screen) chart(h *history) node {
+func (p *screen) chart(h *chartData) node {
 	top, worst := 1, 0
 	for i := range h.samples {
 		top = max(top, int(h.samples[i].Total()))
 		worst = max(worst, int(h.samples[i].Down()))
 	}
 	c := views.Chart{
-		Top: grouped(top), Middle: pick(top%2 == 0, grouped(top/2), ""), Bands: h.bands(top),
-		Label: fmt.Sprintf("At most %s of %s subscriptions did not run at once.", grouped(worst), grouped(top)),
+		Top:    formatThousands(top),
+		Middle: pick(top%2 == 0, formatThousands(top/2), ""),
+		Bands:  h.bands(top),
+		Label: fmt.Sprintf(
+			"At most %s of %s subscriptions did not run at once.",
+			formatThousands(worst),
+			formatThousands(top),
+		),
 	}
 	for i := range axisTicks + 1 {
 		c.Ticks = append(c.Ticks, p.clock(h.from.Add(h.to.Sub(h.from)*time.Duration(i)/axisTicks)))
@@ -120,7 +126,7 @@ func (p *screen) chart(h *history) node {
 
 // bands returns the chart's stacked areas. The areas of outages come last, because they are enlarged and may cover
 // their neighbours.
-func (h *history) bands(top int) (bands []views.Band) {
+func (h *chartData) bands(top int) (bands []views.Band) {
 	kinds := segmentsOf(state.Segments{}, h.rollout)
 	paths := make([]strings.Builder, len(kinds))
 	for i := range h.samples {
@@ -157,14 +163,14 @@ func (h *history) bands(top int) (bands []views.Band) {
 }
 
 // crashes returns the markers for crashes. Crashes that are too close to tell apart share one.
-func (h *history) crashes() (marks []views.Marker) {
+func (h *chartData) crashes() (marks []views.Marker) {
 	const markWidth = 0.02
 	var before, count int
 	var markedAt float64
 	for i := range h.samples {
 		more := int(h.samples[i].Crashes) - before
 		before += more
-		if more <= 0 || i == 0 && h.rollout == nil { // the hour's first sample has the crashes before it
+		if more <= 0 || i == 0 && h.rollout == nil {
 			continue
 		}
 		if x := h.x(h.samples[i].Time()); marks == nil || x-markedAt >= markWidth {
@@ -173,12 +179,12 @@ func (h *history) crashes() (marks []views.Marker) {
 			count = 0
 		}
 		count += more
-		marks[len(marks)-1].Title = counted(count, "crash", "crashes")
+		marks[len(marks)-1].Title = countNoun(count, "crash", "crashes")
 	}
 	return marks
 }
 
-func (h *history) deadlines() (drawn []views.Deadline) {
+func (h *chartData) deadlines() (drawn []views.Deadline) {
 	const firstY, eachY = 12, 7
 	for i := range h.drains {
 		x := &h.drains[i]

@@ -19,22 +19,22 @@ func (p *screen) checkpointOf(x *query.Placement) node {
 		return nil
 	}
 	which := pairValue(x.Group, x.Subscription)
-	links := p.action("Set", "set-checkpoint", paramSubscription, which)
+	links := p.actionLink("Set", "set-checkpoint", paramSubscription, which)
 	if c.Value != "" {
-		links = append(links, p.action("Clear", "clear-checkpoint", paramSubscription, which)...)
+		links = append(links, p.actionLink("Clear", "clear-checkpoint", paramSubscription, which)...)
 	}
 	return section("Checkpoint",
 		pick(c.Value == "", block("text dim", "It has no value."), code([]byte(c.Value))),
 		views.Facts(
 			fact("Saved", p.clock(c.SavedAt)),
-			fact("By", cmp.Or(p.peerLink(c.Group, c.SavedBy), say("an operator"))),
+			fact("By", cmp.Or(p.peerLink(c.Group, c.SavedBy), textf("an operator"))),
 			fact("Period began", when(x.Step == nil, p.clock(c.SteppedAt))),
 		),
 		views.Buttons(links),
 	)
 }
 
-func formerWords(cause model.FormerCause) string {
+func formerCauseText(cause model.FormerCause) string {
 	return map[model.FormerCause]string{
 		model.LostByRemoval:  "Before its removal",
 		model.LostByOperator: "Before an operator's change",
@@ -52,34 +52,38 @@ func (p *screen) formersOf(x *query.Placement) node {
 			earlier++
 			continue
 		}
-		undo := p.action("Bring back", "undo-checkpoint", paramSubscription, pairValue(x.Group, x.Subscription),
+		undo := p.actionLink("Bring back", "undo-checkpoint", paramSubscription, pairValue(x.Group, x.Subscription),
 			paramCause, string(f.Cause))
 		rows = append(rows, views.Facts(
-			fact(formerWords(f.Cause), span("long", name(cmp.Or(f.Value, "none")))), fact("Lost", p.clock(f.LostAt)),
+			fact(
+				formerCauseText(f.Cause),
+				span("long", name(cmp.Or(f.Value, "none"))),
+			),
+			fact("Lost", p.clock(f.LostAt)),
 		), views.Buttons(undo))
 	}
 	if earlier > 0 {
 		rows = append(rows, block("text dim",
 			all(plural(earlier, "1 earlier value is kept.", "{} earlier values are kept."),
-				say("See coordsvc workload checkpoint --history --earlier."))))
+				textf("See coordsvc workload checkpoint --history --earlier."))))
 	}
 	return when(rows != nil, section("Former values", rows...))
 }
 
 // replacement is a function that sets, clears or restores a subscription's checkpoint.
-type replacement func(context.Context, model.SubscriptionKey) error
+type checkpointChange func(context.Context, model.SubscriptionKey) error
 
 // askCheckpoint returns the confirmation for changing a checkpoint. A new value does not invalidate it, because a
 // running handler keeps saving.
-func (f *form) askCheckpoint(button, title string, do replacement) (*confirmation, error) {
+func (f *form) askCheckpoint(button, title string, do checkpointChange) (*confirmation, error) {
 	x, err := f.chosenPlacement()
 	if err != nil {
 		return nil, err
 	}
-	q := newConfirmation(button, say(title, name(x.Subscription)), x.Group, x.Subscription)
+	q := newConfirmation(button, textf(title, name(x.Subscription)), x.Group, x.Subscription)
 	q.Group = x.Group
 	q.Danger = true
-	q.needsToken = true // the state would not show a repeat
+	q.needsToken = true // repeating this would have a second effect
 	if x.Checkpoint != nil {
 		q.Facts = []views.Fact{fact("Now", span("long", name(x.Checkpoint.Value)))}
 	}
@@ -89,7 +93,7 @@ func (f *form) askCheckpoint(button, title string, do replacement) (*confirmatio
 	)
 	q.do = func(ctx context.Context) (outcome, error) {
 		err := do(ctx, model.SubscriptionKey{Group: x.Group, Subscription: x.Subscription})
-		return successOutcome(sayOf("Replaced the checkpoint of %s", x.Subscription)), err
+		return successOutcome(withShortName("Replaced the checkpoint of %s", x.Subscription)), err
 	}
 	return q, nil
 }
@@ -138,7 +142,7 @@ func (f *form) askUndoCheckpoint() (*confirmation, error) {
 	x, err := f.chosenPlacement()
 	for _, former := range x.Formers {
 		if former.Cause == cause && !former.Earlier {
-			q.Facts = append(q.Facts, fact(formerWords(cause), span("long", name(former.Value))))
+			q.Facts = append(q.Facts, fact(formerCauseText(cause), span("long", name(former.Value))))
 		}
 	}
 	return q, err

@@ -107,5 +107,5 @@ func (s *site) coalesceKey(r *http.Request) string {
 	if auth.OverTLS(r) {
 		key = "s " + key
 	}
-	return fmt.Sprintf("%#v %s %s", s.readerOf(r), theme(r), key)
+	return fmt.Sprintf("%#v %s %s", s.viewerOf(r), theme(r), key)
 }

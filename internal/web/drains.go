@@ -21,9 +21,9 @@ func (p *screen) drains() []node {
 	})
 	p.failed(err)
 	t := table(p, "drains", "Draining", drainColumns(), list, p.drainRow).
-		or(p.unmatched("No draining worker matches.", "No worker is draining."))
+		ifEmpty(p.emptyListText("No draining worker matches.", "No worker is draining."))
 	if g, _ := p.counts(p.group()); g.Overdue > 0 && !p.has(paramQ) {
-		t.links(p.to(grouped(g.Overdue)+" overdue", p.beside("/peers", paramFlag, flagOverdue)))
+		t.links(p.to(formatThousands(g.Overdue)+" overdue", p.inSameGroup("/peers", paramFlag, flagOverdue)))
 	}
 	return columns([]node{p.filter("Search workers"), t},
 		p.events(eventFilter{types: "peer.terminated peer.rejoined", title: "Recent shutdowns"}))
@@ -51,23 +51,23 @@ func (p *screen) groupDrains(list model.List[query.Peer]) node {
 		return r
 	})
 	if list.Total > 0 {
-		t.links(p.to("all drains", p.beside("/drains")))
+		t.links(p.to("all drains", p.inSameGroup("/drains")))
 	}
-	return p.countDrains(t).or("No worker is draining.")
+	return p.countDrains(t).ifEmpty("No worker is draining.")
 }
 
 // countDrains sets a panel's count of draining workers. It counts overdue workers separately, as the tiles do.
 func (p *screen) countDrains(t *panel) *panel {
 	g, _ := p.counts(p.group())
-	t.Count = grouped(g.Peers[model.StatusDraining])
+	t.Count = formatThousands(g.Peers[model.StatusDraining])
 	if g.Overdue > 0 {
-		t.Count += ", and " + grouped(g.Overdue) + " overdue"
+		t.Count += ", and " + formatThousands(g.Overdue) + " overdue"
 	}
 	return t
 }
 
 // countdownBar renders the fraction of a drain's time that is left. The server rounds it, and live.js animates it.
-func (m moment) countdownBar(n *query.ShutdownView) node {
+func (m renderTime) countdownBar(n *query.ShutdownView) node {
 	const steps = 20
 	left := float64(max(n.Deadline.Sub(m.now), 0)) / float64(max(n.Deadline.Sub(n.ReceivedAt), 1))
 	millis := func(t time.Time) string { return strconv.FormatInt(t.UnixMilli(), 10) }
@@ -83,7 +83,7 @@ func (p *screen) nextDeadlines() node {
 		r.Key = peerStatus(x).Key
 		return r
 	})
-	return p.countDrains(t).links(p.to("all drains", p.beside("/drains"))).or("No worker is draining.")
+	return p.countDrains(t).links(p.to("all drains", p.inSameGroup("/drains"))).ifEmpty("No worker is draining.")
 }
 
 func drainColumns() []views.Column {
@@ -99,24 +99,28 @@ func (p *screen) drainRow(x *query.Peer) views.Row {
 	left := p.Reader.PeerOrphans(model.PeerKey{Group: x.Group, InstanceID: x.InstanceID}, workShown)
 	work := all(items("work", each(left.Items, func(o query.Orphan) node {
 		return all(p.subscriptionLink(o.Group, o.Subscription), p.orphanOutcome(&o))
-	})), below(p.linkTo(p.record("/peers", x.Group, x.InstanceID),
+	})), subline(p.linkTo(p.record("/peers", x.Group, x.InstanceID),
 		plural(left.Total-len(left.Items), "1 more", "{} more"))))
 	if left.Total == 0 && len(x.Subscriptions) > 0 {
-		work = all(p.subscriptionLinks(x.Group, x.Subscriptions, workShown), below("not concluded yet"))
+		work = all(p.subscriptionLinks(x.Group, x.Subscriptions, workShown), subline("not concluded yet"))
 	}
 	var cancel []views.Link
 	if x.Status == model.StatusDraining {
-		cancel = p.action("Cancel", "cancel-drain", paramPeer, pairValue(x.Group, x.InstanceID))
+		cancel = p.actionLink("Cancel", "cancel-drain", paramPeer, pairValue(x.Group, x.InstanceID))
 	}
 	announced := x.Shutdown.InFlightCount
 	r := row(
 		elementID("d", x.Group, x.InstanceID),
 		all(p.peerLink(x.Group, x.InstanceID), p.inGroup(x.Group),
-			below(join(" · ", []node{name(x.Labels["version"]), say("last seen {}", p.ago(x.LastSeen))}))),
-		all(span("big", p.drainTime(x)), when(x.Overdue, views.Badge(peerStatus(x))), below(spaced(x.Shutdown.Intent)),
-			rowActions(cancel, x.InstanceID)),
+			subline(join(" · ", []node{name(x.Labels["version"]), textf("last seen {}", p.ago(x.LastSeen))}))),
 		all(
-			pick(announced > 0, say("{} of {}", inFlight(x), announced), all(inFlight(x))),
+			span("big", p.drainTime(x)),
+			when(x.Overdue, views.Badge(peerStatus(x))),
+			subline(enumWords(x.Shutdown.Intent)),
+			rowActions(cancel, x.InstanceID),
+		),
+		all(
+			pick(announced > 0, textf("{} of {}", inFlight(x), announced), all(inFlight(x))),
 			bar(inFlight(x), announced, false),
 		),
 		cmp.Or(work, dim("none")),

@@ -22,19 +22,19 @@ func (p *screen) elections() []node {
 	p.failed(err)
 	t := table(p, "elections", "Elections of workers", electionColumns(), list,
 		func(e *query.Election) views.Row {
-			lease := say("ended {}", p.ago(e.EndedAt))
-			if e.State == model.ElectionActive { // rounded, so that an unchanged lease makes an unchanged page
+			lease := textf("ended {}", p.ago(e.EndedAt))
+			if e.State == model.ElectionActive {
 				lease = all(p.countdown(p.sum.Now.Add(e.Remaining).Round(time.Second), false),
-					below(say("held for {}", p.age(e.AcquiredAt))))
+					subline(textf("held for {}", p.age(e.AcquiredAt))))
 			}
 			return row(elementID("l", e.Group, e.Name), all(span("name", name(e.Name)), p.inGroup(e.Group)),
 				badge(e.State, map[model.ElectionState]string{
 					model.ElectionActive: toneGood, model.ElectionReleased: toneNeutral,
 					model.ElectionExpired: toneWarning,
-				}), all(cmp.Or(podName(e.Leader), dim("none")), below(say("epoch {}", e.Epoch))), lease)
+				}), all(cmp.Or(podName(e.Leader), dim("none")), subline(textf("epoch {}", e.Epoch))), lease)
 		})
 	return []node{t.links(p.toggle(paramShow, "with released", "without released")).
-		or(pick(p.has(paramShow), "No worker has stood for an election yet.", "No election has a leader."))}
+		ifEmpty(pick(p.has(paramShow), "No worker has stood for an election yet.", "No election has a leader."))}
 }
 
 func electionColumns() []views.Column {

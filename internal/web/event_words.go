@@ -109,7 +109,7 @@ var namedPlace = regexp.MustCompile(`\{\w+\}`)
 // sentence fills in a wording's placeholders. If brief is true, it lists fewer and shorter names.
 func (p *screen) sentence(text string, d *model.EventData, brief bool) node {
 	values := each(namedPlace.FindAllString(text, -1), func(place string) any { return p.phrase(place, d, brief) })
-	return say(namedPlace.ReplaceAllString(text, "{}"), values...)
+	return textf(namedPlace.ReplaceAllString(text, "{}"), values...)
 }
 
 func (p *screen) phrase(place string, d *model.EventData, brief bool) node {
@@ -117,22 +117,22 @@ func (p *screen) phrase(place string, d *model.EventData, brief bool) node {
 	listed := pick(brief, 1, 2)
 	switch place {
 	case "{worker}":
-		return cmp.Or(workerLink(d.InstanceID), say("a worker"))
+		return cmp.Or(workerLink(d.InstanceID), textf("a worker"))
 	case "{work}":
-		return cmp.Or(p.subscriptionLinks(d.Group, d.About(), listed), say("work"))
+		return cmp.Or(p.subscriptionLinks(d.Group, d.SubscriptionNames(), listed), textf("work"))
 	case "{uncovered}":
-		return cmp.Or(p.subscriptionLinks(d.Group, d.Uncovered, listed), say("work"))
+		return cmp.Or(p.subscriptionLinks(d.Group, d.Uncovered, listed), textf("work"))
 	case "{successor}":
 		ids := successorsIn(d)
-		return cmp.Or(few(ids, len(ids), listed, workerLink), say("a successor"))
+		return cmp.Or(firstFew(ids, len(ids), listed, workerLink), textf("a successor"))
 	case "{end}":
 		return nodeOf(cmp.Or(d.End, model.RunFailed))
 	case "{stale}":
-		return say("{} of {}", d.StaleCount, d.PeerCount)
+		return textf("{} of {}", d.StaleCount, d.PeerCount)
 	case "{leader}":
 		return name(cmp.Or(d.Identity, "A replica"))
 	case "{changes}":
-		return cmp.Or(say("the changes after {}", p.clock(*cmp.Or(d.LostSince, &time.Time{}))), say("all changes"))
+		return cmp.Or(textf("the changes after {}", p.clock(*cmp.Or(d.LostSince, &time.Time{}))), textf("all changes"))
 	case "{url}":
 		return views.Name(d.URL)
 	}
@@ -146,11 +146,11 @@ func (p *screen) eventDetails(e *model.Event) node {
 	shortLink := func(id string) node { return p.shortPeerLink(d.Group, id) }
 	busy := e.Type != model.EventPeerTerminated && d.InFlightCount != nil && *d.InFlightCount > 0
 	return join(" · ", nodes(
-		p.inGroup(d.Group), when(!resolutionSaid, spaced(d.Resolution)),
-		when(d.Intent != model.IntentGraceful, spaced(d.Intent)), name(d.Reason),
-		say("version {}", name(d.Version)), name(d.Detail),
-		say("on {}", few(d.Peers, len(d.Peers), namesShown, shortLink)),
-		say("incarnations {}", some(d.Incarnations, 2)),
-		when(busy, say("{} in flight", given(d.InFlightCount))),
-		when(d.BehindSeconds > 0, say("{} behind", behindText(d.BehindSeconds))), say("by {}", d.By)))
+		p.inGroup(d.Group), when(!resolutionSaid, enumWords(d.Resolution)),
+		when(d.Intent != model.IntentGraceful, enumWords(d.Intent)), name(d.Reason),
+		textf("version {}", name(d.Version)), name(d.Detail),
+		textf("on {}", firstFew(d.Peers, len(d.Peers), namesShown, shortLink)),
+		textf("incarnations {}", joinFirst(d.Incarnations, 2)),
+		when(busy, textf("{} in flight", optionalNumber(d.InFlightCount))),
+		when(d.BehindSeconds > 0, textf("{} behind", behindText(d.BehindSeconds))), textf("by {}", d.By)))
 }

@@ -25,10 +25,10 @@ func (p *screen) journal() []node {
 	}
 	t := table(p, "events", "Events", nil, rows, p.journalRow)
 	t.Count = partOf(len(list.Items), list.Total)
-	t.Title = all(t.Title, dim(say("from {}", p.clock(period.From)), say("to {}", p.clock(period.To))))
+	t.Title = all(t.Title, dim(textf("from {}", p.clock(period.From)), textf("to {}", p.clock(period.To))))
 	return []node{
-		p.filter("Search workers or subscriptions", paramType, paramFrom, paramTo), periodFault(fault),
-		t.or(p.unmatched("No event matches.", "No events in the journal.")),
+		p.filter("Search workers or subscriptions", paramType, paramFrom, paramTo), periodError(fault),
+		t.ifEmpty(p.emptyListText("No event matches.", "No events in the journal.")),
 	}
 }
 
@@ -69,14 +69,14 @@ func (p *screen) eventPanel(only eventFilter, events []query.JournalEntry) node 
 		journal := p.at("/events", paramGroup, p.groupOf(only), paramInstance, only.instance, paramQ, only.subscription)
 		t.links(p.to("journal", journal))
 	}
-	return t.or(cmp.Or(only.none, "No events in the journal."))
+	return t.ifEmpty(cmp.Or(only.none, "No events in the journal."))
 }
 
 // groupEvents turns events into rows. It folds each handover into one row, unless the list is filtered by a worker,
 // whose single events are then of interest.
 func groupEvents(entries []query.JournalEntry, instance string) []eventGroup {
 	if instance != "" {
-		return oneByOne(entries)
+		return ungrouped(entries)
 	}
 	return foldHandovers(entries)
 }
@@ -116,7 +116,7 @@ func (p *screen) foldRepeats(newestFirst []eventGroup) (rows []repeatedEvent) {
 func (p *screen) briefEventRow(x *repeatedEvent) views.Row {
 	first := x.eventGroup[0]
 	r := row(elementID("e", first.ID), all(
-		span("at", p.clock(first.Timestamp), below(plural(x.repeats, "+1 similar", "+{} similar"))),
+		span("at", p.clock(first.Timestamp), subline(plural(x.repeats, "+1 similar", "+{} similar"))),
 		span("event", p.sentence(x.sentence, &x.event.Data, true), dim(p.eventDetails(&x.event)))))
 	r.Key = x.key
 	return r
@@ -129,7 +129,7 @@ func (p *screen) journalRow(h *eventGroup) views.Row {
 	kind := nodeOf(first.Type)
 	if len(*h) > 1 {
 		ofWorker := p.with(paramGroup, first.Data.Group, paramInstance, first.Data.InstanceID)
-		kind = p.linkTo(ofWorker, say("{} events", len(*h)))
+		kind = p.linkTo(ofWorker, textf("{} events", len(*h)))
 	}
 	w, e := p.describe(*h, false)
 	r := row(elementID("e", first.ID), all(span("at", p.clock(first.Timestamp)),

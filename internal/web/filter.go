@@ -17,17 +17,17 @@ const flagOverdue, flagStuck, flagFlapping = "overdue", "stuck", "flapping"
 const workStill, workMoving = "still", "moving"
 
 // field returns a select element from pairs of a value and a label. The first pair is the default.
-func field(name, label string, options ...string) views.Field {
+func selectField(name, label string, options ...string) views.Field {
 	f := views.Field{Name: name, Label: label}
 	for pair := range slices.Chunk(options, 2) {
-		f.Choices = append(f.Choices, views.Choice{Value: pair[0], Label: cmp.Or(pair[1], capital(pair[0]))})
+		f.Choices = append(f.Choices, views.Choice{Value: pair[0], Label: cmp.Or(pair[1], capitalise(pair[0]))})
 	}
 	return f
 }
 
 // control returns the form control for a query parameter. It has no choices if the parameter is free text.
 func (v view) control(name string) views.Field {
-	f := func(label string, options ...string) views.Field { return field(name, label, options...) }
+	f := func(label string, options ...string) views.Field { return selectField(name, label, options...) }
 	switch name {
 	case paramStatus:
 		return f("Status", "", "All statuses", "healthy", "", "draining", "", "stale", "", "terminated", "")
@@ -43,8 +43,8 @@ func (v view) control(name string) views.Field {
 	case paramCause:
 		return f("Cause", "", "Any cause", "draining", "", "terminated", "", "stale", "", "dropped", "")
 	case paramWork:
-		return f("Work", "", "Any status", workStill, capital(model.WordWithoutWorker),
-			workMoving, capital(model.WordHandingOver))
+		return f("Work", "", "Any status", workStill, capitalise(model.WordWithoutWorker),
+			workMoving, capitalise(model.WordHandingOver))
 	case paramFrom:
 		return views.Field{Name: name, Label: "From", Max: "40", Placeholder: "From: 2h, or 03:00 UTC"}
 	case paramTo:
@@ -104,16 +104,18 @@ func (p *screen) filter(placeholder string, controls ...string) node {
 	f.Keep = keep.hidden()
 	f.Clear = pick(p.filtered(), p.url(p.unfiltered()), "")
 	chip := pick(p.has(paramLabel), paramLabel, paramInstance)
-	f.Chip = say(pick(p.has(paramLabel), "Label {}", "Worker {}"), p.get(chip))
+	f.Chip = textf(pick(p.has(paramLabel), "Label {}", "Worker {}"), p.get(chip))
 	f.Without = p.url(p.with(chip, ""))
 	return views.FilterForm(f)
 }
 
 // keepsGroup reports whether clearing the filters keeps the group. It does on a group's tabs, and for a token that is
 // limited to some groups.
-func (p *screen) keepsGroup() bool { return p.reader.bound() || p.isInGroup() }
+func (p *screen) keepsGroup() bool { return p.reader.isLimited() || p.isInGroup() }
 
-func (p *screen) unfiltered() view { return pick(p.keepsGroup(), p.beside(p.route), p.at(p.route)) }
+func (p *screen) unfiltered() view {
+	return pick(p.keepsGroup(), p.inSameGroup(p.route), p.at(p.route))
+}
 
 func (p *screen) filtered() bool {
 	return p.set(paramGroup, pick(p.keepsGroup(), "", p.group())).has(filterParams()...)

@@ -65,14 +65,14 @@ func calmGroup(subscriptions, workers int) func() *stage {
 		}
 		s.board.Hour = []state.Sample{sample(2*time.Hour, s.board.Segments)}
 		for i := range workers {
-			seat := query.Seat{ID: fmt.Sprint("orders-", i), Version: "2.14.3", Status: model.StatusHealthy}
+			seat := query.WorkerTile{ID: fmt.Sprint("orders-", i), Version: "2.14.3", Status: model.StatusHealthy}
 			for n := i; n < subscriptions; n += workers {
-				seat.Squares = append(
-					seat.Squares,
-					query.Square{Name: fmt.Sprint("invoices-", n), State: health.Served},
+				seat.SubscriptionTiles = append(
+					seat.SubscriptionTiles,
+					query.SubscriptionTile{Name: fmt.Sprint("invoices-", n), State: health.Served},
 				)
 			}
-			s.board.Seats = append(s.board.Seats, seat)
+			s.board.WorkerTiles = append(s.board.WorkerTiles, seat)
 			s.peers = append(s.peers, peer("orders", seat.ID, model.StatusHealthy, time.Second))
 		}
 		s.settle().summary.Groups[0].UsesClaims = false
@@ -87,15 +87,16 @@ func calmGroup(subscriptions, workers int) func() *stage {
 func failingCanary() *stage {
 	s := calmGroup(48, 4)()
 	b := s.board
-	for i := range b.Seats {
-		b.Seats[i].Capacity = 16
+	for i := range b.WorkerTiles {
+		b.WorkerTiles[i].Capacity = 16
 	}
-	b.Seats[0].Squares[2].State = health.Stalled
-	b.Seats[1].Squares[0].State = health.Stopping
-	b.Seats[1].Status, b.Seats[1].Deadline, b.Seats[1].Capacity = model.StatusDraining, now.Add(31*time.Second), 0
-	b.Seats[3].Squares[11].State = health.Starting
-	b.Seats[3].Version, b.Seats[3].FailedHere = "2.15.0", []string{"stock"}
-	b.Seats[3].New, b.Failing = true, []string{"stock"}
+	b.WorkerTiles[0].SubscriptionTiles[2].State = health.Stalled
+	b.WorkerTiles[1].SubscriptionTiles[0].State = health.Stopping
+	b.WorkerTiles[1].Status, b.WorkerTiles[1].Capacity = model.StatusDraining, 0
+	b.WorkerTiles[1].Deadline = now.Add(31 * time.Second)
+	b.WorkerTiles[3].SubscriptionTiles[11].State = health.Starting
+	b.WorkerTiles[3].Version, b.WorkerTiles[3].FailedHere = "2.15.0", []string{"stock"}
+	b.WorkerTiles[3].New, b.Failing = true, []string{"stock"}
 	failed := runOn("orders-3", "2.15.0", model.RunFailed, `column "tax_region" does not exist`)
 	b.Rollouts = []query.RolloutRecord{
 		{Judgement: judged(model.VerdictFailing, model.OutlookFailing, "is failing"), Rollout: state.Rollout{
@@ -117,7 +118,7 @@ func failingCanary() *stage {
 		Segments: state.Segments{New: 11, Old: 34, HandingOver: 2, WithoutWorker: 7, Faulty: 1},
 	}
 	b.FailedRuns = []query.Run{{Run: failed, LogsURL: "https://logs.example/?q=stock"}}
-	s.degrade("orders", health.Trouble{
+	s.degrade("orders", health.Problem{
 		Event: model.EventRolloutFailing, Count: 1, Since: ago(8 * time.Minute), What: "version 2.15.0 is failing",
 		Cause: failed.Detail,
 	})
@@ -177,11 +178,11 @@ func (s *stage) trouble(x query.Placement, names ...string) {
 		x.Group, x.Subscription, x.Phase, x.Placed = "orders", name, model.PhaseFree, true
 		s.placed = append(s.placed, x)
 		if s.board != nil {
-			s.board.Unowned = append(s.board.Unowned, query.Square{Name: name, State: t.State})
+			s.board.Unowned = append(s.board.Unowned, query.SubscriptionTile{Name: name, State: t.State})
 		}
 		t.First = append(t.First, x)
 	}
-	t.First = t.First[:min(len(t.First), query.Described)]
+	t.First = t.First[:min(len(t.First), query.MaxDescribed)]
 	s.troubles = append(s.troubles, t)
 }
 
@@ -189,7 +190,8 @@ func hostileGroup() *stage {
 	const markup = `"><img src=x onerror=alert(2)>`
 	s := failingCanary()
 	b := s.board
-	b.Seats[0].ID, b.Seats[0].Squares[0].Name, b.Seats[3].Version, b.Rollout.Version = markup, markup, markup, markup
+	b.WorkerTiles[0].ID, b.WorkerTiles[0].SubscriptionTiles[0].Name = markup, markup
+	b.WorkerTiles[3].Version, b.Rollout.Version = markup, markup
 	b.FailedRuns[0].Detail, s.troubles[1].First[0].Status.Cause = markup, markup
 	b.FailedRuns[0].LogsURL, b.LogsURL, s.health("orders").Reason = "javascript:alert(1)", markup, markup
 	b.Rollout.Log.Crashes = []state.Crash{{Process: model.Process{ID: markup}, EndedAt: ago(time.Minute)}}

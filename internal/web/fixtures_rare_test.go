@@ -152,7 +152,7 @@ func troubled() *stage {
 	clash := down(health.Conflict, "", "several workers report the same work", 2*time.Minute)
 	clash.ServedBy = []string{"orders-worker-85c6d-4mmzz", "orders-worker-85c6d-kf8ww"}
 	s.trouble(clash, "orders.search")
-	s.degrade("orders", health.Trouble{
+	s.degrade("orders", health.Problem{
 		Event: model.EventSubscriptionConflict, Count: 1, Since: clash.Status.Since, Cause: clash.Status.Cause,
 		What: "1 subscription is in conflict",
 	})

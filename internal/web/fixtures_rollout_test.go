@@ -56,8 +56,8 @@ func midRollout() *stage {
 	s := calmGroup(3*pods, pods)()
 	b := s.board
 	b.Watched, b.Counts, b.Capacity = true, query.Counts{}, query.Capacity{}
-	for i := range b.Seats {
-		seat := &b.Seats[i]
+	for i := range b.WorkerTiles {
+		seat := &b.WorkerTiles[i]
 		seat.ID = fmt.Sprintf("order-events-consumer-eu-prd-7d9f4c6b58-x%02dkq", i)
 		switch {
 		case i >= pods-moved:
@@ -66,18 +66,19 @@ func midRollout() *stage {
 		case i > 0 && i <= drains:
 			left := time.Duration(10+3*i) * time.Second
 			seat.Status, seat.Deadline = model.StatusDraining, now.Add(left)
-			s.peers[i] = shutdown(peer("orders", seat.ID, model.StatusDraining, time.Second,
-				each(seat.Squares, func(q query.Square) string { return q.Name })...), model.IntentGraceful, left, 4)
+			names := each(seat.SubscriptionTiles, func(q query.SubscriptionTile) string { return q.Name })
+			draining := peer("orders", seat.ID, model.StatusDraining, time.Second, names...)
+			s.peers[i] = shutdown(draining, model.IntentGraceful, left, 4)
 		}
 	}
-	for _, q := range b.Seats[0].Squares {
+	for _, q := range b.WorkerTiles[0].SubscriptionTiles {
 		s.orphans = append(s.orphans, query.Orphan{
-			ID: "orp-" + q.Name, Group: "orders", Subscription: q.Name, InstanceID: b.Seats[0].ID,
+			ID: "orp-" + q.Name, Group: "orders", Subscription: q.Name, InstanceID: b.WorkerTiles[0].ID,
 			Cause: model.StatusTerminated, State: model.OrphanOpen, OpenedAt: ago(2 * time.Second),
 			Status: health.Status{State: health.Waiting},
 		})
 	}
-	b.Seats = b.Seats[1:]
+	b.WorkerTiles = b.WorkerTiles[1:]
 	b.Rollouts = []query.RolloutRecord{
 		watchedRollout(2, "2.14.3", "2.15.0", 2*time.Minute), watchedRollout(1, "2.14.2", "2.14.3", 26*time.Hour),
 	}
@@ -92,12 +93,12 @@ func midRollout() *stage {
 	}
 	b.Rollouts[0].Log.Crashes = []state.Crash{
 		{
-			Process: model.Process{ID: b.Seats[pods-2].ID},
+			Process: model.Process{ID: b.WorkerTiles[pods-2].ID},
 			BeganAt: ago(90 * time.Second), EndedAt: ago(70 * time.Second),
 		},
 	}
 	b.Progress = query.Progress{
-		Rollout: &b.Rollouts[0], Rest: 3 * time.Minute,
+		Rollout: &b.Rollouts[0], Remaining: 3 * time.Minute,
 		Segments: state.Segments{New: 45, WithoutWorker: 3, HandingOver: 30, Old: 42},
 	}
 	s.summary.Groups[0].RollsOut = true
@@ -131,7 +132,7 @@ func heldRollout() *stage {
 	r.Judgement = judged(model.VerdictProgressing, model.OutlookOnHold, "is on hold")
 	r.Detail = "15 of 39 workers on this version"
 	r.Uncertain = true
-	s.board.Rest = 0
+	s.board.Remaining = 0
 	s.board.MovedAt = ago(3 * time.Minute)
 	return s
 }
@@ -147,7 +148,7 @@ func stoppedFirst() *stage {
 func blindService() *stage {
 	s := calmGroup(10, 2)()
 	s.summary.ReachesNobody = true
-	s.summary.ServiceAlarms = []health.Trouble{
+	s.summary.ServiceAlarms = []health.Problem{
 		{Event: model.EventDetectionSuspended, Count: 1, Cause: "The last write to the store took 350 ms."},
 		{Event: model.EventWebhookBroken, Count: 1, Cause: "The service has disabled wh_7 after the status 410."},
 	}

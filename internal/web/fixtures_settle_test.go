@@ -69,8 +69,8 @@ func (s *stage) settle() *stage {
 	}
 	s.summary.TotalGroups = len(order)
 	for _, o := range s.orphans {
-		if o.Status.NeedsPerson && len(s.health(o.Group).Troubles) == 0 {
-			s.degrade(o.Group, health.Trouble{
+		if o.Status.NeedsPerson && len(s.health(o.Group).Problems) == 0 {
+			s.degrade(o.Group, health.Problem{
 				Event: model.EventSubscriptionOrphaned, Count: 2, Since: o.OpenedAt,
 				What:  "2 subscriptions are without a worker",
 				Cause: o.Status.Cause,
@@ -99,8 +99,8 @@ func (s *stage) health(group string) *health.Group {
 }
 
 // degrade gives a group a trouble.
-func (s *stage) degrade(group string, t health.Trouble) {
+func (s *stage) degrade(group string, t health.Problem) {
 	h := s.health(group)
-	h.Troubles = append(h.Troubles, t)
-	h.Level, h.Since, h.Reason = health.Degraded, h.Troubles[0].Since, h.Troubles[0].String()
+	h.Problems = append(h.Problems, t)
+	h.Level, h.Since, h.Reason = health.Degraded, h.Problems[0].Since, h.Problems[0].String()
 }

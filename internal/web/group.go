@@ -24,8 +24,8 @@ func (p *screen) groupPage() []node {
 		return nil
 	}
 	p.heading = views.Title(name(group), groupStatus(&b.Health, &b.Progress), p.groupSummary(&b),
-		block("details", p.otherTroubles(group)), p.groupActions(&b))
-	p.search = &views.Search{Action: p.BasePath + "/peers", Placeholder: searchPeers, Keep: p.beside("").hidden()}
+		block("details", p.otherProblemLinks(group)), p.groupActions(&b))
+	p.search = &views.Search{Action: p.BasePath + "/peers", Placeholder: searchPeers, Keep: p.inSameGroup("").hidden()}
 	drains := p.drainsOf(group)
 	// Work waits for a moment in any rollout, and that must not move the rollout's panel down the page.
 	urgent := b.Health.Level.NeedsPerson() || b.Current() == nil || b.Outlook() == model.OutlookFailing
@@ -34,18 +34,18 @@ func (p *screen) groupPage() []node {
 		when(urgent, attention),
 		p.progress(&b),
 		block("pair", p.groupChart(&b, drains.Items), p.workerTiles(&b)),
-		block("pair", p.groupDrains(drains), p.withoutWorker(leaversInGroup)),
+		block("pair", p.groupDrains(drains), p.withoutWorker(leftWorkersInGroup)),
 		when(!urgent, attention),
 		p.steps(&b),
 		p.lagTable(p.lagPlot(group)),
-		when(!b.Watched, p.seats(&b)), // for watched work, it would repeat the tiles
+		when(!b.Watched, p.placementMap(&b)), // for watched work, it would repeat the tiles
 		p.timeline("Who ran what", group, &b.Timeline, b.Declared),
 		p.groupSettings(&b),
 	}
 }
 
 // leaversInGroup is how many workers' orphans fit beside the drains.
-const leaversInGroup = 4
+const leftWorkersInGroup = 4
 
 // groupStatus returns a group's badge: its health if it needs attention, and otherwise the state of its rollout, if it
 // has one.
@@ -61,19 +61,19 @@ func (p *screen) groupSummary(b *query.Board) node {
 	reason := b.Health.Level == health.Changing && b.Current() == nil
 	return dim(join(" · ", nodes(groupTotals(b), when(reason, name(b.Health.Reason)),
 		when(!reason, span("late",
-			plural(b.Health.Late.Count, "1 step late", b.Health.Late.Qualifier()+"{} steps late"))),
-		say("in trouble for {}", p.age(b.Health.Since)))))
+			plural(b.Health.Late.Count, "1 step late", b.Health.Late.CountPrefix()+"{} steps late"))),
+		textf("in trouble for {}", p.age(b.Health.Since)))))
 }
 
 func groupTotals(b *query.Board) node {
 	room := 0
-	for i := range b.Seats {
-		room += roomOf(&b.Seats[i])
+	for i := range b.WorkerTiles {
+		room += roomOf(&b.WorkerTiles[i])
 	}
 	return join(" · ", nodes(
-		say("{} of {} running on {}", b.Health.Running(), counted(b.Health.Total, "subscription", "subscriptions"),
-			counted(countActive(b.Seats), "worker", "workers")),
-		when(hasLimits(b), pick(room > 0, say("room for {} more", room), say("no room for more"))),
+		textf("{} of {} running on {}", b.Health.Running(), countNoun(b.Health.Total, "subscription", "subscriptions"),
+			countNoun(countActive(b.WorkerTiles), "worker", "workers")),
+		when(hasLimits(b), pick(room > 0, textf("room for {} more", room), textf("no room for more"))),
 		spareWorkers(b.Capacity.CanLose),
 	))
 }
@@ -83,24 +83,26 @@ func spareWorkers(canLose *int) node {
 	case canLose == nil:
 		return nil
 	case *canLose == 0:
-		return say("cannot lose a worker")
+		return textf("cannot lose a worker")
 	}
-	return say("can lose {}", counted(*canLose, "worker", "workers"))
+	return textf("can lose {}", countNoun(*canLose, "worker", "workers"))
 }
 
-func roomOf(s *query.Seat) int { return max(s.Capacity-len(s.Squares)-len(s.Preparing), 0) }
+func roomOf(s *query.WorkerTile) int {
+	return max(s.Capacity-len(s.SubscriptionTiles)-len(s.Preparing), 0)
+}
 
 // hasLimits reports whether all healthy workers have set a capacity.
 func hasLimits(b *query.Board) bool {
-	unlimited := func(s query.Seat) bool { return s.Status == model.StatusHealthy && s.Capacity == 0 }
-	return b.Capacity.Workers > 0 && !slices.ContainsFunc(b.Seats, unlimited)
+	unlimited := func(s query.WorkerTile) bool { return s.Status == model.StatusHealthy && s.Capacity == 0 }
+	return b.Capacity.Workers > 0 && !slices.ContainsFunc(b.WorkerTiles, unlimited)
 }
 
 func (p *screen) groupActions(b *query.Board) []views.Link {
 	if b.Declared == b.Paused {
 		return nil
 	}
-	return p.action("Pause the group", string(model.RemedyPause), paramGroup, p.group(), paramAll, "1")
+	return p.actionLink("Pause the group", string(model.RemedyPause), paramGroup, p.group(), paramAll, "1")
 }
 
 // attentionTable renders the table of everything that needs attention in a group.
@@ -109,42 +111,42 @@ func (p *screen) attentionTable(b *query.Board) node {
 	if len(b.Failing) > 0 {
 		rows = append(rows, p.versionRow(b))
 	}
-	rows = append(rows, p.orphanTroubles(b.Group, &b.Health)...)
+	rows = append(rows, p.orphanProblemRows(b.Group, &b.Health)...)
 	for i := range b.Causes {
-		rows = append(rows, p.troubleRow(&b.Causes[i], shortage(b.Capacity, &b.Causes[i])))
+		rows = append(rows, p.problemRow(&b.Causes[i], shortage(b.Capacity, &b.Causes[i])))
 	}
 	var notes []any
-	for _, t := range b.Health.Troubles {
+	for _, t := range b.Health.Problems {
 		switch {
 		case t.Event == model.EventSubscriptionConflict:
 			notes = append(notes, withCommands(t.Advice))
 		case t.Event == model.EventSubscriptionUnserved && b.Watched:
 			notes = append(notes, all(name(t.Cause+"."), withCommands(t.Advice)))
 		case t.Event == model.EventSubscriptionUnserved:
-			notes = append(notes, name(capital(t.Refusal)))
+			notes = append(notes, name(capitalise(t.Refusal)))
 		}
 		if flag := workerFlag(&t); flag != "" {
-			workers := p.linkTo(p.troubleView(b.Group, &t), counted(t.Count, "worker", "workers"))
+			workers := p.linkTo(p.alarmDetailsURL(b.Group, &t), countNoun(t.Count, "worker", "workers"))
 			rows = append(rows, row("t-"+flag, workers,
-				all(views.Badge(status(toneAlarm, capital(flag))), below(say("for {}", p.age(t.Since)))),
-				all(name(t.Cause), below(withCommands(t.Advice))), views.Help(p.BasePath, flag)))
+				all(views.Badge(status(toneAlarm, capitalise(flag))), subline(textf("for {}", p.age(t.Since)))),
+				all(name(t.Cause), subline(withCommands(t.Advice))), views.Help(p.BasePath, flag)))
 		}
 	}
-	return attention(append(rows, p.checkpointTroubles(b.Group, &b.Health)...), nodes(notes...)...)
+	return attentionPanel(append(rows, p.checkpointProblemRows(b.Group, &b.Health)...), nodes(notes...)...)
 }
 
 func (p *screen) versionRow(b *query.Board) views.Row {
 	version := b.Rollout.Version
-	isNew := func(s query.Seat) bool { return s.New && s.Status == model.StatusHealthy }
-	hasWorkers := slices.ContainsFunc(b.Seats, isNew)
+	isNew := func(s query.WorkerTile) bool { return s.New && s.Status == model.StatusHealthy }
+	hasWorkers := slices.ContainsFunc(b.WorkerTiles, isNew)
 	var causes []any
 	for i := range b.FailedRuns {
 		causes = append(causes, block("", p.failedRun(&b.FailedRuns[i])))
 	}
 	more := len(b.Failing) - len(b.FailedRuns)
-	causes = append(causes, below(plural(more, "1 more fails there.", "At least {} more fail there."),
+	causes = append(causes, subline(plural(more, "1 more fails there.", "At least {} more fail there."),
 		"Do not go on, and roll it back. A drain moves its work to the other version now."))
-	drain := p.action("Drain its workers", "drain", paramGroup, p.group(), paramAll, "1",
+	drain := p.actionLink("Drain its workers", "drain", paramGroup, p.group(), paramAll, "1",
 		paramStatus, string(model.StatusHealthy), paramLabel, model.VersionLabel+"="+version)
 	workers := p.at("/peers", paramGroup, p.group(), paramLabel, model.VersionLabel+"="+version)
 	return row("version", p.linkTo(workers, "version", versionName(version)), views.Badge(status(toneAlarm, "Failing")),
@@ -159,20 +161,20 @@ func (p *screen) failedRun(run *query.Run) node {
 func shortage(c query.Capacity, t *query.Cause) node {
 	switch obstacle := t.First[0].Status.Obstacle; {
 	case obstacle == "no_worker" && t.First[0].Member != nil:
-		return below("Start a worker whose open range covers it, or remove the member.")
+		return subline("Start a worker whose open range covers it, or remove the member.")
 	case obstacle == "no_worker":
-		return below("Start a worker that serves it, or remove it from the workload.")
+		return subline("Start a worker that serves it, or remove it from the workload.")
 	case obstacle != "no_room" || c.Used < c.Places || c.Places == 0:
 		return nil
 	}
-	limit := say("their capacity")
+	limit := textf("their capacity")
 	if c.ServiceLimit > 0 {
-		limit = say("the service's {} of {}", name("--max-subscriptions"), c.ServiceLimit)
+		limit = textf("the service's {} of {}", name("--max-subscriptions"), c.ServiceLimit)
 	}
 	lacking := ((c.Used+len(t.Names)-c.Places)*c.Workers + c.Places - 1) / c.Places
-	return block("", all(counted(c.Workers, "worker,", "workers,"), say("{} of {} places used,", c.Used, c.Places),
-		counted(len(t.Names), "waits.", "wait."),
-		span("name", say("Start {}, or raise {}.", counted(lacking, "more worker", "more workers"), limit))))
+	return block("", all(countNoun(c.Workers, "worker,", "workers,"), textf("{} of {} places used,", c.Used, c.Places),
+		countNoun(len(t.Names), "waits.", "wait."),
+		span("name", textf("Start {}, or raise {}.", countNoun(lacking, "more worker", "more workers"), limit))))
 }
 
 // groupSettings renders a group's settings under their names in a workload file. For a watched group, it omits those
@@ -180,17 +182,17 @@ func shortage(c query.Capacity, t *query.Cause) node {
 func (p *screen) groupSettings(w *query.Board) node {
 	g, _ := p.counts(w.Group)
 	facts := []views.Fact{
-		fact("subscriptions", span("long", few(w.Subscriptions, len(w.Subscriptions), namedInList, name))),
+		fact("subscriptions", span("long", firstFew(w.Subscriptions, len(w.Subscriptions), namedInList, name))),
 	}
 	declared := w.Settings()
 	defaults := model.DefaultWorkload(w.Group)
 	for _, setting := range model.WorkloadSettings() {
-		value := setting.Of(declared)
+		value := setting.Value(declared)
 		own, optional := value.(*time.Duration)
 		if optional && own == nil || setting.Key == "shared_subscriptions" && !declared.Shared {
 			continue
 		}
-		if !w.Watched || !setting.OnlyPlaced || value != setting.Of(&defaults) {
+		if !w.Watched || !setting.OnlyPlaced || value != setting.Value(&defaults) {
 			facts = append(facts, fact(setting.Key, settingValue(value)))
 		}
 	}
@@ -198,7 +200,7 @@ func (p *screen) groupSettings(w *query.Board) node {
 		fact("Changed", p.clock(w.UpdatedAt)))
 	return block("panel detail", section("Settings",
 		when(w.UpdatedAt.IsZero(), block("text dim", "No workload is declared, so these are the defaults.")),
-		join("", each(w.Warnings, func(text string) node { return block("text late", name(capital(text))) })),
+		join("", each(w.Warnings, func(text string) node { return block("text late", name(capitalise(text))) })),
 		views.Facts(facts...)))
 }
 

@@ -14,7 +14,7 @@ import (
 
 // groupsListed returns the groups for the table. A token that is limited to some groups always gets all of those.
 func (p *screen) groupsListed() []query.GroupSummary {
-	return pick(p.reader.bound(), p.sum.Groups, p.groups())
+	return pick(p.reader.isLimited(), p.sum.Groups, p.groups())
 }
 
 // groupTable renders the groups in trouble first, then those with a rollout, and then the rest. The last two parts are
@@ -50,20 +50,20 @@ func (p *screen) groupRow(g *query.GroupSummary) views.Row {
 	h := &g.Health
 	var behind node
 	if lags := p.Reader.Lags(g.Group, 1); len(lags) > 0 && lags[0].BehindSeconds > 0 {
-		behind = say("{} behind", behindText(lags[0].BehindSeconds))
+		behind = textf("{} behind", behindText(lags[0].BehindSeconds))
 	}
 	progress := p.Reader.Progress(g.Group)
 	var reason node
-	if len(h.Troubles) > 0 {
-		reason = views.Shortened(capital(h.Troubles[0].What), h.Reason)
+	if len(h.Problems) > 0 {
+		reason = views.Shortened(capitalise(h.Problems[0].What), h.Reason)
 	} else if progress.Current() == nil && (h.Level != health.Fine || h.Running() < h.Total) {
-		reason = views.Clipped(capital(h.Reason))
+		reason = views.Clipped(capitalise(h.Reason))
 	}
 	r := row(elementID("g", g.Group),
-		all(p.groupLink(g.Group), below(join(" · ", nodes(reason, behind)))),
-		all(views.Badge(groupStatus(h, &progress)), below(say("for {}", p.age(h.Since)))),
+		all(p.groupLink(g.Group), subline(join(" · ", nodes(reason, behind)))),
+		all(views.Badge(groupStatus(h, &progress)), subline(textf("for {}", p.age(h.Since)))),
 		views.DrawTrack(p.healthStrip(p.Reader.LastHour(g.Group), h.Level)),
-		when(h.Total > 0, say("{} of {}", h.Running(), h.Total)), p.groupWorkers(g.Group),
+		when(h.Total > 0, textf("{} of {}", h.Running(), h.Total)), p.groupWorkers(g.Group),
 		p.versionCell(&progress))
 	r.Key = levelStatus(h.Level).Key
 	r.Urgent = h.Level.NeedsPerson()
@@ -76,29 +76,29 @@ func (p *screen) versionCell(progress *query.Progress) node {
 	r := progress.Rollout
 	if r == nil {
 		versions := slices.DeleteFunc(slices.Clone(progress.Versions), func(v string) bool { return v == "" })
-		return few(versions, len(versions), 2, name)
+		return firstFew(versions, len(versions), 2, name)
 	}
 	g := progress.Segments
 	badge := rolloutBadge(r)
 	parts := segmentsOf(g, progress.Current())
-	share := all(parts[0].amount(parts), when(g.RoundedOff == 0, say("of {}", int(g.Total()))))
-	moved := pick(r.End == "", share, mark(badge.Key, badge.Label))
+	share := all(parts[0].amount(parts), when(g.RoundedOff == 0, textf("of {}", int(g.Total()))))
+	moved := pick(r.End == "", share, coloured(badge.Key, badge.Label))
 	return all(span("tail", span("", p.linkTo(p.rolloutView(r), rolloutName(r)))),
-		below(segmentBar(parts), moved))
+		subline(segmentBar(parts), moved))
 }
 
 func (p *screen) groupWorkers(group string) node {
 	g, _ := p.counts(group)
 	draining := g.Peers[model.StatusDraining]
-	return all(countWorking(&g), below(join(", ", []node{
-		mark(toneAttention, plural(g.Peers[model.StatusStale]-g.Replaced, "1 stale", "{} stale")),
-		mark(toneWarning, plural(g.Overdue, "1 overdue", "{} overdue")),
-		mark(toneChanging, plural(draining, "1 draining", "{} draining")),
+	return all(countWorking(&g), subline(join(", ", []node{
+		coloured(toneAttention, plural(g.Peers[model.StatusStale]-g.Replaced, "1 stale", "{} stale")),
+		coloured(toneWarning, plural(g.Overdue, "1 overdue", "{} overdue")),
+		coloured(toneChanging, plural(draining, "1 draining", "{} draining")),
 	})))
 }
 
 // healthStrip draws a group's health in each minute of the last hour.
-func (m moment) healthStrip(hour query.Hour, now health.Level) (track views.Track) {
+func (m renderTime) healthStrip(hour query.Hour, now health.Level) (track views.Track) {
 	hour[len(hour)-1].Level = max(hour[len(hour)-1].Level, now)
 	var words []string
 	for from, to := 0, 0; from < len(hour); from = to {

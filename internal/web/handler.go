@@ -56,10 +56,10 @@ func (s *site) handler() http.Handler {
 			w.Header().Set("Allow", pick(acts, "GET, HEAD, POST", "GET, HEAD"))
 			s.fail(w, r, http.StatusMethodNotAllowed, "This page can only be read",
 				"The method "+r.Method+" is not known here.")
-		case r.URL.Query().Has("part"): // a tab that an older version has rendered reloads at this response
+		case r.URL.Query().Has("part"): // a browser tab from an older version reloads when it gets this response
 			wire.WriteProblem(w, http.StatusNotFound, "about:blank", "Pages are fetched whole", "Leave out part.")
 		case acts:
-			s.act(w, r, action)
+			s.handleAction(w, r, action)
 		default:
 			s.dispatch(w, r, p)
 		}
@@ -145,14 +145,14 @@ func (p renderedPage) serve(w http.ResponseWriter, r *http.Request, status int) 
 		_, _ = w.Write(body)
 		return
 	}
-	w.Header().Set("ETag", `W/"`+p.tag+`"`) // weak, because it stands for each encoding
+	w.Header().Set("ETag", `W/"`+p.tag+`"`) // a weak ETag, because it is the same for gzip and plain
 	http.ServeContent(w, r, "", time.Time{}, bytes.NewReader(body))
 }
 
 // fail renders an error page, or a problem (RFC 9457) for a client that does not read HTML.
 func (s *site) fail(w http.ResponseWriter, r *http.Request, status int, title, text string) {
 	// htmx sends Accept: */*, but needs HTML, because it swaps the response into the page.
-	if !readsHTML(r) && r.Header.Get("Hx-Request") == "" {
+	if !acceptsHTML(r) && r.Header.Get("Hx-Request") == "" {
 		wire.WriteProblem(w, status, "about:blank", title, text)
 		return
 	}
@@ -163,17 +163,17 @@ func (s *site) fail(w http.ResponseWriter, r *http.Request, status int, title, t
 	}
 	p := s.screen(r, view{route: "/failure"})
 	p.title = title
-	p.fixed = true
+	p.noLiveUpdates = true
 	// A missing record or an unavailable service may come back, so the error page keeps refreshing.
 	if path := strings.TrimPrefix(r.URL.EscapedPath(), s.BasePath); r.Method == http.MethodGet &&
 		(status == http.StatusNotFound || status >= http.StatusInternalServerError) &&
 		!strings.HasPrefix(path, actionsPrefix) && localPath(path) == path {
 		v, _ := parseView(path, r.URL.Query()) // parseView returns the valid parameters despite an error
 		p.setView(v)
-		p.fixed = false
+		p.noLiveUpdates = false
 		p.id = pick(strings.Count(path, "/") > 1, path, "")
 	}
-	s.render(w, r, status, p.frame(block("empty", views.Detail("failure", say("{}", title), block("text", text),
+	s.render(w, r, status, p.layout(block("empty", views.Detail("failure", textf("{}", title), block("text", text),
 		block("text", p.linkTo(p.at("/"), "Go to the overview"))))))
 }
 
@@ -196,4 +196,4 @@ func (s *site) failWith(w http.ResponseWriter, r *http.Request, err error) {
 	}
 }
 
-func readsHTML(r *http.Request) bool { return strings.Contains(r.Header.Get("Accept"), "text/html") }
+func acceptsHTML(r *http.Request) bool { return strings.Contains(r.Header.Get("Accept"), "text/html") }

@@ -11,7 +11,7 @@ import (
 // eventGroup is one row of the journal: an event, or the events of one orderly shutdown, the oldest first.
 type eventGroup []*model.Event
 
-func oneByOne(entries []query.JournalEntry) []eventGroup {
+func ungrouped(entries []query.JournalEntry) []eventGroup {
 	return each(entries, func(e query.JournalEntry) eventGroup { return eventGroup{&e.Event} })
 }
 

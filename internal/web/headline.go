@@ -17,29 +17,29 @@ func (p *screen) headline() node {
 	var line node
 	var shown string
 	rolling := p.rollingGroups(groups)
-	struggling := p.strugglingRollout(groups)
+	struggling := p.failingRolloutHeadline(groups)
 	switch {
 	case len(groups) == 0:
 		key = toneNeutral
-		line = cmp.Or(say("{} has no workers and no subscriptions.", p.group()), say("No group is known yet."))
+		line = cmp.Or(textf("{} has no workers and no subscriptions.", p.group()), textf("No group is known yet."))
 	case struggling != nil:
 		key = toneWarning
 		line = struggling
 	case len(groups) > 1 && !groups[0].Health.Level.NeedsPerson() && rolling != nil:
 		key = "moving"
-		line = all(mark(key, "No group needs attention."), say("Rolling out: {}", rolling))
+		line = all(coloured(key, "No group needs attention."), textf("Rolling out: {}", rolling))
 	case len(groups) > 1 && groups[0].Health.Level == health.Fine && len(groups) == p.sum.TotalGroups:
-		line = mark(key, say("All {} groups are fine.", len(groups)))
+		line = coloured(key, textf("All {} groups are fine.", len(groups)))
 	case len(groups) > 1 && groups[0].Health.Level == health.Fine:
-		line = mark(key, "No group needs attention.")
+		line = coloured(key, "No group needs attention.")
 	default:
 		shown = groups[0].Group
 		h := &groups[0].Health
 		key = levelStatus(h.Level).Key
-		line = all(mark(key, say("{} is {}.", p.groupLink(shown), h.Level)), name(capital(h.Reason)),
-			dim(say("(for {})", p.age(h.Since))))
+		line = all(coloured(key, textf("{} is {}.", p.groupLink(shown), h.Level)), name(capitalise(h.Reason)),
+			dim(textf("(for {})", p.age(h.Since))))
 	}
-	return views.Headline(key, line, block("details", p.otherTroubles(shown)))
+	return views.Headline(key, line, block("details", p.otherProblemLinks(shown)))
 }
 
 // rollingGroups links the groups with a current rollout.
@@ -51,11 +51,11 @@ func (p *screen) rollingGroups(groups []query.GroupSummary) node {
 		}
 	}
 	slices.Sort(names)
-	return few(names, len(names), namesShown, p.groupLink)
+	return firstFew(names, len(names), namesShown, p.groupLink)
 }
 
 // strugglingRollout describes the first rollout whose new version crashes or fails, while no group has an alarm yet.
-func (p *screen) strugglingRollout(worstFirst []query.GroupSummary) node {
+func (p *screen) failingRolloutHeadline(worstFirst []query.GroupSummary) node {
 	for i := range worstFirst {
 		g := &worstFirst[i]
 		if g.Health.Level.NeedsPerson() {
@@ -65,7 +65,7 @@ func (p *screen) strugglingRollout(worstFirst []query.GroupSummary) node {
 			continue
 		}
 		if progress := p.Reader.Progress(g.Group); progress.Outlook().HasBadRuns() {
-			return mark(toneWarning, say("The rollout of {} {}.", p.groupLink(g.Group), progress.Rollout.Phrase))
+			return coloured(toneWarning, textf("The rollout of {} {}.", p.groupLink(g.Group), progress.Rollout.Phrase))
 		}
 	}
 	return nil
@@ -74,28 +74,28 @@ func (p *screen) strugglingRollout(worstFirst []query.GroupSummary) node {
 // worstFirst sorts by health, and then by the work that is affected.
 func worstFirst(groups []query.GroupSummary) []query.GroupSummary {
 	return slices.SortedStableFunc(slices.Values(groups), func(a, b query.GroupSummary) int {
-		return cmp.Or(cmp.Compare(b.Health.Level, a.Health.Level), troubledIn(&b.Health)-troubledIn(&a.Health))
+		return cmp.Or(cmp.Compare(b.Health.Level, a.Health.Level), countAlarmed(&b.Health)-countAlarmed(&a.Health))
 	})
 }
 
 // troubledIn counts a group's subscriptions, workers and versions that have an alarm.
-func troubledIn(g *health.Group) (n int) {
-	for _, t := range g.Troubles {
+func countAlarmed(g *health.Group) (n int) {
+	for _, t := range g.Problems {
 		n += t.Count
 	}
 	return n
 }
 
 // countTroubled is troubledIn for all groups of the view.
-func (p *screen) countTroubled() (n int) {
+func (p *screen) countAlarmedInView() (n int) {
 	for _, g := range p.groups() {
-		n += troubledIn(&g.Health)
+		n += countAlarmed(&g.Health)
 	}
 	return n
 }
 
 // otherTroubles renders links to the problems that a headline about the given group does not mention.
-func (p *screen) otherTroubles(shown string) node {
+func (p *screen) otherProblemLinks(shown string) node {
 	others := 0
 	worst := health.Degraded
 	for i := range p.sum.Groups {
@@ -105,13 +105,13 @@ func (p *screen) otherTroubles(shown string) node {
 		}
 	}
 	chip := func(key string, to view, n int, one, many string) node {
-		return span("trouble", p.linkTo(to, mark(key, plural(n, one, many))))
+		return span("trouble", p.linkTo(to, coloured(key, plural(n, one, many))))
 	}
 	return all(
 		chip(levelStatus(worst).Key, p.at("/"), others, "1 more group needs attention",
 			"{} more groups need attention"),
-		chip(toneNeutral, p.beside("/subscriptions"), p.dismissed(""), "1 dismissed", "{} dismissed"),
-		chip(toneAttention, p.beside("/elections"), p.countElections(model.ElectionExpired),
+		chip(toneNeutral, p.inSameGroup("/subscriptions"), p.dismissed(""), "1 dismissed", "{} dismissed"),
+		chip(toneAttention, p.inSameGroup("/elections"), p.countElections(model.ElectionExpired),
 			"1 election has no leader", "{} elections have no leader"),
 		chip(toneAttention, p.at("/webhooks"), p.Webhooks.Failing(), "1 webhook is failing", "{} webhooks are failing"),
 	)

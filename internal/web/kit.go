@@ -24,7 +24,7 @@ func nodeOf(part any) node {
 	case node:
 		return part
 	case int:
-		return nodeOf(grouped(part))
+		return nodeOf(formatThousands(part))
 	case nil:
 		return nil
 	}
@@ -61,7 +61,7 @@ func all(parts ...any) node { return join(" ", nodes(parts...)) }
 
 // say formats a sentence, in which each {} stands for a value. A string is escaped as a user's text. If any value is
 // empty, say returns nil, so that the whole sentence disappears.
-func say(sentence string, values ...any) node {
+func textf(sentence string, values ...any) node {
 	var parts []any
 	for _, value := range values {
 		if s, is := value.(string); is {
@@ -83,9 +83,9 @@ func plural(n int, one, many string, values ...any) node {
 	case 0:
 		return nil
 	case 1:
-		return say(one, values...)
+		return textf(one, values...)
 	}
-	return say(many, append([]any{n}, values...)...)
+	return textf(many, append([]any{n}, values...)...)
 }
 
 func when(condition bool, parts ...any) node { return pick(condition, all(parts...), nil) }
@@ -100,12 +100,12 @@ func wrap(in func(string, node) node, attribute string, parts []any) node {
 func span(class string, parts ...any) node { return wrap(views.Span, class, parts) }
 
 // mark renders words in the colour of a status.
-func mark(key string, parts ...any) node  { return wrap(views.Mark, key, parts) }
-func link(href string, parts ...any) node { return wrap(views.A, href, parts) }
-func dim(parts ...any) node               { return span("dim", parts...) }
+func coloured(key string, parts ...any) node { return wrap(views.Mark, key, parts) }
+func link(href string, parts ...any) node    { return wrap(views.A, href, parts) }
+func dim(parts ...any) node                  { return span("dim", parts...) }
 
 // below renders a second line in small print.
-func below(parts ...any) node { return span("in", parts...) }
+func subline(parts ...any) node { return span("in", parts...) }
 
 func block(class string, parts ...any) node {
 	if list := nodes(parts...); list != nil {
@@ -132,7 +132,7 @@ func podName(id string) node {
 }
 
 // lastOf returns the end of a long name, for places that would cut that off.
-func lastOf(id string, limit int) string {
+func nameTail(id string, limit int) string {
 	letters := []rune(id)
 	if len(letters) <= limit {
 		return id
@@ -148,7 +148,7 @@ func each[T, R any](list []T, convert func(T) R) (out []R) {
 }
 
 // few renders the first names of a list, and "+N" for the rest of its total.
-func few(list []string, total, limit int, show func(string) node) node {
+func firstFew(list []string, total, limit int, show func(string) node) node {
 	list = list[:min(len(list), limit)]
 	return all(join(", ", each(list, show)), dim(plural(max(total-len(list), 0), "+1", "+{}")))
 }
@@ -183,26 +183,26 @@ func status(key, label string) views.Status { return views.Status{Key: key, Labe
 
 // badge renders a value of an enumeration in the tone that keys gives it.
 func badge[S ~string](of S, keys map[S]string) node {
-	return views.Badge(status(cmp.Or(keys[of], "unknown"), capital(string(of))))
+	return views.Badge(status(cmp.Or(keys[of], "unknown"), capitalise(string(of))))
 }
 
 // tally renders a coloured count, or nil for 0.
-func tally(key string, n int) node { return when(n > 0, mark(key, n)) }
+func colouredCount(key string, n int) node { return when(n > 0, coloured(key, n)) }
 
 func timeOf(kind string, t time.Time, text string) node {
 	return pick(t.IsZero(), nil, views.Time(kind, t.UTC().Format("2006-01-02T15:04:05.000Z"), text))
 }
 
 // moment is the time at which a page was read. Its methods render the parts that depend only on a record and that time.
-type moment struct{ now time.Time }
+type renderTime struct{ now time.Time }
 
 // age renders the time since t. The server's text is coarse, so that the page seldom changes, and live.js refines it.
-func (m moment) age(t time.Time) node   { return timeOf("age", t, coarseAge(m.now.Sub(t))) }
-func (m moment) ago(t time.Time) node   { return say("{} ago", m.age(t)) }
-func (m moment) clock(t time.Time) node { return timeOf("clock", t, clockText(m.now, t)) }
+func (m renderTime) age(t time.Time) node   { return timeOf("age", t, coarseAge(m.now.Sub(t))) }
+func (m renderTime) ago(t time.Time) node   { return textf("{} ago", m.age(t)) }
+func (m renderTime) clock(t time.Time) node { return timeOf("clock", t, clockText(m.now, t)) }
 
 // countdown renders a timer that counts down to a deadline in the browser, or up from a missed one.
-func (m moment) countdown(t time.Time, overdue bool) node {
+func (m renderTime) countdown(t time.Time, overdue bool) node {
 	if overdue {
 		return span("late", timeOf("overdue", t, "since "+clockText(m.now, t)))
 	}

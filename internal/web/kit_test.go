@@ -25,9 +25,9 @@ func textOf(t *testing.T, n node) string {
 }
 
 func TestSay(t *testing.T) {
-	assert.Equal(t, "<bdi>&lt;b&gt;{}</bdi> has 1,200.", htmlOf(t, say("{} has {}.", "<b>{}", 1200)))
-	assert.Nil(t, say("by {}", ""))
-	assert.Nil(t, say("ended {}", say("{} ago", nil)))
+	assert.Equal(t, "<bdi>&lt;b&gt;{}</bdi> has 1,200.", htmlOf(t, textf("{} has {}.", "<b>{}", 1200)))
+	assert.Nil(t, textf("by {}", ""))
+	assert.Nil(t, textf("ended {}", textf("{} ago", nil)))
 	for n, want := range []string{"", "1 runs in g", "2 run in g"} {
 		assert.Equal(t, want, textOf(t, plural(n, "1 runs in {}", "{} run in {}", "g")))
 	}

@@ -23,15 +23,15 @@ func (p *screen) lagTable(plot node) node {
 				elementID("g", l.Group, l.InstanceID, l.Subscription),
 				all(p.subscriptionLink(l.Group, l.Subscription), p.inGroup(l.Group)),
 				behindText(l.BehindSeconds),
-				drawing(
+				sparkNode(
 					curve(l.Curve),
 				),
-				when(l.HasPosition, l.Position, below(p.stalled(l))),
+				when(l.HasPosition, l.Position, subline(p.stalled(l))),
 				p.peerLink(l.Group, l.InstanceID),
 			)
 		})
 	t.Form = plot
-	return when(len(lags) > 0 || plot != nil, t.or("Nothing is behind now."))
+	return when(len(lags) > 0 || plot != nil, t.ifEmpty("Nothing is behind now."))
 }
 
 // lagPlot draws a group's largest lag in each minute of the last hour. It is nil if nothing was behind.
@@ -42,8 +42,8 @@ func (p *screen) lagPlot(group string) node {
 		values = append(values, pick(m.Level == health.Unknown, unknownValue, m.BehindSeconds))
 		limit = max(limit, m.BehindSeconds)
 	}
-	return when(limit > 0, block("plot", drawing(curve(values)), block("axis", span("", "1 h ago"),
-		span("", say("at most {} behind", behindText(float64(limit)))), span("", "now"))))
+	return when(limit > 0, block("plot", sparkNode(curve(values)), block("axis", span("", "1 h ago"),
+		span("", textf("at most {} behind", behindText(float64(limit)))), span("", "now"))))
 }
 
 func lagColumns() []views.Column {
@@ -56,6 +56,6 @@ func lagColumns() []views.Column {
 	}
 }
 
-func (m moment) stalled(l *query.Lag) node {
-	return when(l.Stalled, span("late", say("stalled for {}", m.age(l.AdvancedAt))))
+func (m renderTime) stalled(l *query.Lag) node {
+	return when(l.Stalled, span("late", textf("stalled for {}", m.age(l.AdvancedAt))))
 }

@@ -19,16 +19,16 @@ func (p *screen) withoutWorker(workers int) node {
 			rest -= len(left.Names)
 			return p.leftBehindRow(left)
 		})
-	t.Count = grouped(int(segments.WithoutWorker))
+	t.Count = formatThousands(int(segments.WithoutWorker))
 	if n := int(segments.HandingOver); n > 0 {
-		t.links(p.to(grouped(n)+" handing over", p.beside("/drains")))
+		t.links(p.to(formatThousands(n)+" handing over", p.inSameGroup("/drains")))
 	}
 	more := plural(max(rest, 0), "1 more subscription", "{} more subscriptions")
 	if len(list) == 0 {
 		more = plural(rest, "1 subscription", "{} subscriptions")
 	}
-	return t.or(when(rest == 0, "No subscription is without a worker.")).
-		note(p.linkTo(p.beside("/subscriptions"), more)).note(p.dismissedNote(""))
+	return t.ifEmpty(when(rest == 0, "No subscription is without a worker.")).
+		note(p.linkTo(p.inSameGroup("/subscriptions"), more)).note(p.dismissedNote(""))
 }
 
 func (p *screen) leftBehindRow(left *query.LeftBehind) views.Row {
@@ -40,22 +40,29 @@ func (p *screen) leftBehindRow(left *query.LeftBehind) views.Row {
 		how = "left by {}, whose deadline has passed"
 	}
 	alarm := when(!left.Placed && !o.Status.NeedsPerson && left.AlarmAt.After(p.now),
-		say("· alarm in {}", timeOf("deadline", left.AlarmAt, coarseAge(left.AlarmAt.Sub(p.now)))))
+		textf("· alarm in {}", timeOf("deadline", left.AlarmAt, coarseAge(left.AlarmAt.Sub(p.now)))))
 	r := row(elementID("o", o.Group, o.InstanceID),
 		all(span("names", p.subscriptionLinks(o.Group, left.Names, 1)), p.inGroup(o.Group),
 			span("when", p.orphanAge(o))),
-		all(span("by", say(pick(how != "", how, "left by {}, which shut down"), p.shortPeerLink(o.Group, o.InstanceID)),
-			span("dim unbroken", alarm)), when(!left.Placed, p.takeover(left))))
+		all(
+			span(
+				"by",
+				textf(pick(how != "", how, "left by {}, which shut down"), p.shortPeerLink(o.Group, o.InstanceID)),
+				span("dim unbroken", alarm),
+			),
+			when(!left.Placed, p.takeoverActions(left)),
+		),
+	)
 	r.Key = orphanStatus(o).Key
 	r.Urgent = true
 	return r
 }
 
 // takeover renders the actions for a row of orphans. It offers claims and assignments only to a group that uses them.
-func (p *screen) takeover(left *query.LeftBehind) node {
+func (p *screen) takeoverActions(left *query.LeftBehind) node {
 	o := &left.First
-	dismiss := p.action("Dismiss", "dismiss", paramGroup, o.Group, paramInstance, o.InstanceID, paramWork, workStill,
-		paramAll, "1")
+	dismiss := p.actionLink("Dismiss", "dismiss",
+		paramGroup, o.Group, paramInstance, o.InstanceID, paramWork, workStill, paramAll, "1")
 	switch {
 	case !p.hadClaims(o.Group):
 		return when(o.Status.NeedsPerson, rowActions(dismiss, o.InstanceID))
@@ -63,10 +70,10 @@ func (p *screen) takeover(left *query.LeftBehind) node {
 		return all(p.orphanOutcome(o), p.orphanActions(o))
 	}
 	unclaimed := len(left.Names) - left.Claimed
-	assign := pick(unclaimed > 0 && o.Claim == nil, p.action("Assign", "assign", paramOrphan, o.ID), nil)
+	assign := pick(unclaimed > 0 && o.Claim == nil, p.actionLink("Assign", "assign", paramOrphan, o.ID), nil)
 	return all(
 		p.linkTo(p.at("/orphans", paramGroup, o.Group, paramInstance, o.InstanceID),
-			pick(unclaimed > 0, mark(orphanStatus(o).Key, say("{} unclaimed", unclaimed)), say("all claimed"))),
+			pick(unclaimed > 0, coloured(orphanStatus(o).Key, textf("{} unclaimed", unclaimed)), textf("all claimed"))),
 		rowActions(slices.Concat(assign, dismiss), o.InstanceID))
 }
 

@@ -76,12 +76,12 @@ func (s *site) live(w http.ResponseWriter, r *http.Request) {
 // invalidations formats the service's change notifications as events. During the pause after each, the service merges
 // further changes.
 func (s *site) invalidations(ctx context.Context, r *http.Request, messages chan<- string) error {
-	source, _ := s.sourcesFor(s.readerOf(r))
+	source, _ := s.sourcesFor(s.viewerOf(r))
 	return source.Invalidations(ctx, func(i query.Invalidation) error {
 		var b strings.Builder
-		id := s.boot + "-" + decimal(i.Revision)
+		id := s.processID + "-" + decimal(i.Revision)
 		pause := minEventInterval
-		if len(i.Scopes) == 0 { // the first one
+		if len(i.Scopes) == 0 { // the stream's first message
 			missed := id != cmp.Or(r.Header.Get("Last-Event-ID"), r.URL.Query().Get(paramLastEventID))
 			fmt.Fprintf(&b, "id: %s\nevent: hello\ndata: {\"now\":%d,\"missed\":%t}\n\n", id, s.Now().UnixMilli(),
 				missed)

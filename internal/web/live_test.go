@@ -145,7 +145,7 @@ func TestLive_StreamsEndWhenTheSiteStops(t *testing.T) {
 // session is one reader's, until it ends.
 type session struct{ over atomic.Bool }
 
-func (*session) Begin(http.ResponseWriter, *http.Request, string) (auth.Principal, error) {
+func (*session) BeginSession(http.ResponseWriter, *http.Request, string) (auth.Principal, error) {
 	return auth.Principal{}, errors.ErrUnsupported
 }
 

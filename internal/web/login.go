@@ -20,7 +20,7 @@ type Login interface {
 	// Login begins a session for the token's principal. It returns auth.ErrRefused for an unknown token.
 	Login(w http.ResponseWriter, r *http.Request, token string) (auth.Principal, error)
 	// Begin is Login for an id that SignOn has returned.
-	Begin(w http.ResponseWriter, r *http.Request, id string) (auth.Principal, error)
+	BeginSession(w http.ResponseWriter, r *http.Request, id string) (auth.Principal, error)
 	// Renew extends a session that is about to expire.
 	Renew(w http.ResponseWriter, r *http.Request)
 	// Logout ends the session. If it returns an error, the session continues.
@@ -50,9 +50,9 @@ func (s *site) authenticate(w http.ResponseWriter, r *http.Request, p string) (*
 	known := err == nil
 	reader = reader.For(auth.Viewer)
 	switch {
-	case !known && r.Header.Get("Authorization") != "" && sendRateLimited(w, s.Limiter.Stranger(r)):
+	case !known && r.Header.Get("Authorization") != "" && sendRateLimited(w, s.Limiter.Unauthenticated(r)):
 		return r, false
-	case !known && r.Method == http.MethodGet && readsHTML(r) && !isUpdate(r):
+	case !known && r.Method == http.MethodGet && acceptsHTML(r) && !isUpdate(r):
 		w.Header().Set("Location", s.url(view{route: loginPath}.set(paramNext, view{p, r.URL.Query()}.String())))
 		w.Header().Set("Cache-Control", "no-store")
 		w.WriteHeader(http.StatusSeeOther)
@@ -88,8 +88,8 @@ func sendRateLimited(w http.ResponseWriter, limited *ratelimit.Error) bool {
 }
 
 func (s *site) refuse(reason string) {
-	if s.Refused != nil {
-		s.Refused(reason)
+	if s.OnRejected != nil {
+		s.OnRejected(reason)
 	}
 }
 
@@ -173,7 +173,7 @@ func (s *site) loginPage(w http.ResponseWriter, r *http.Request, status int, fau
 	next := r.URL.Query().Get(paramNext)
 	if r.Method == http.MethodPost {
 		next = r.PostForm.Get(paramNext)
-	} else if status == http.StatusForbidden { // the form stands in place of the wanted page
+	} else if status == http.StatusForbidden { // the login form is shown at the URL of the page that was requested
 		next = strings.TrimPrefix(r.URL.RequestURI(), s.BasePath)
 	}
 	s.loginPageFor(w, r, status, next, fault)

@@ -82,7 +82,7 @@ func renderManual(name string) (title, body string, _ error) {
 		return ast.WalkContinue, nil
 	})
 	for _, link := range outside {
-		nameInstead(link, target(name, string(link.Destination)))
+		replaceLinkWithPath(link, resolveLink(name, string(link.Destination)))
 	}
 	var html bytes.Buffer
 	err = markdown.Renderer().Render(&html, source, page)
@@ -99,18 +99,18 @@ func anchorOf(heading string) string {
 }
 
 // target is the path in the repository to which a page's link leads.
-func target(page, link string) string {
+func resolveLink(page, link string) string {
 	file, _, _ := strings.Cut(link, "#")
 	return path.Join(path.Dir(page), cmp.Or(file, path.Base(page)))
 }
 
 func isServed(page, link string) bool {
-	file := target(page, link)
+	file := resolveLink(page, link)
 	return strings.Contains(link, "://") || wire.IsManual("/"+file) || file == "openapi.yaml"
 }
 
 // nameInstead replaces a link by its text and the file's path.
-func nameInstead(link *ast.Link, file string) {
+func replaceLinkWithPath(link *ast.Link, file string) {
 	parent := link.Parent()
 	for link.HasChildren() {
 		parent.InsertBefore(parent, link, link.FirstChild())

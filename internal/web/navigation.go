@@ -17,12 +17,12 @@ func (p *screen) navigation() (tabs, pages []views.Link) {
 			continue
 		}
 		// A token that is limited to some groups sees one group at a time, except on the first page.
-		href := p.url(p.at(page.path, paramGroup, pick(p.reader.bound() && page.path != "/", p.group(), "")))
+		href := p.url(p.at(page.path, paramGroup, pick(p.reader.isLimited() && page.path != "/", p.group(), "")))
 		if len(tabs) == 0 || tabs[len(tabs)-1].Label != page.tab {
 			tabs = append(tabs, views.Link{Label: page.tab, Href: href, Current: page.tab == current})
 		}
 		isOpen := p.under(page.path) || page.path == "/" && p.isOverview
-		if page.tab == current && page.path != "/groups" && (isOpen || p.hasUseFor(page.path)) {
+		if page.tab == current && page.path != "/groups" && (isOpen || p.isRelevant(page.path)) {
 			pages = append(pages, views.Link{Label: page.label, Href: href, Current: isOpen})
 		}
 	}
@@ -66,15 +66,18 @@ func (p *screen) groupPages() []views.Link {
 		Current: p.under("/groups"),
 	}}
 	for _, tab := range groupTabs() {
-		if p.isAt(tab) || p.hasUseFor(tab.path) {
-			pages = append(pages, views.Link{Label: tab.label, Href: p.url(p.beside(tab.path)), Current: p.isAt(tab)})
+		if p.isAt(tab) || p.isRelevant(tab.path) {
+			pages = append(
+				pages,
+				views.Link{Label: tab.label, Href: p.url(p.inSameGroup(tab.path)), Current: p.isAt(tab)},
+			)
 		}
 	}
 	return pages
 }
 
 // hasUseFor reports whether a page can have something to show for the view's groups.
-func (p *screen) hasUseFor(path string) bool {
+func (p *screen) isRelevant(path string) bool {
 	switch path {
 	case "/rollouts":
 		return p.isInGroup()

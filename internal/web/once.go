@@ -7,7 +7,7 @@ import (
 )
 
 // onceKept is how long a form's outcome is remembered. A double click comes within seconds.
-const onceKept = time.Minute
+const submissionRetention = time.Minute
 
 // submissionLog makes a form that is submitted twice act once. Both submissions get the same response, because a
 // browser without JavaScript shows only the second. It lives in this replica's memory, and is for actions whose repeat
@@ -40,7 +40,7 @@ func (o *submissionLog) do(
 		}
 	}
 	defer close(d.ended)
-	d.err = errTooSlow // if act panics
+	d.err = errTooSlow // this error remains if act panics
 	// A second click cancels the first request, but its action must continue.
 	detached, cancel := context.WithTimeoutCause(context.WithoutCancel(ctx), actionTimeout, errTooSlow)
 	defer cancel()
@@ -56,7 +56,7 @@ func (o *submissionLog) begin(now time.Time, token string) (d *submission, mine 
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	for t, old := range o.sent {
-		if now.Sub(old.began) > onceKept {
+		if now.Sub(old.began) > submissionRetention {
 			delete(o.sent, t)
 		}
 	}

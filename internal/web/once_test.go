@@ -84,14 +84,19 @@ func TestOnce_ASecondClickWaitsForTheFirstAndGetsItsAnswer(t *testing.T) {
 		both.Wait()
 		assert.Equal(t, 1, acts)
 
-		_, repeated, err := o.do(t.Context(), now.Add(onceKept), "y", func(context.Context) (outcome, error) {
-			return outcome{}, errors.New("no")
-		})
+		_, repeated, err := o.do(
+			t.Context(),
+			now.Add(submissionRetention),
+			"y",
+			func(context.Context) (outcome, error) {
+				return outcome{}, errors.New("no")
+			},
+		)
 		assert.False(t, repeated)
 		require.Error(t, err)
 		assert.True(t, o.known("x"))
 		assert.False(t, o.known("y"), "what failed may be tried again")
-		_, _, err = o.do(t.Context(), now.Add(onceKept+1), "z",
+		_, _, err = o.do(t.Context(), now.Add(submissionRetention+1), "z",
 			func(context.Context) (outcome, error) { return outcome{}, nil })
 		require.NoError(t, err)
 		assert.False(t, o.known("x"), "a secret is not kept")

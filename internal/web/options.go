@@ -48,7 +48,7 @@ type Options struct {
 	// Limiter limits the rate of requests; default: only that of failed logins.
 	Limiter *ratelimit.Limiter
 	// Refused, if set, is called with the reason for each rejected request.
-	Refused func(reason string)
+	OnRejected func(reason string)
 	// ReadOnly reports whether actions are hidden and rejected for a request. If it is nil, they never are.
 	ReadOnly func(context.Context) bool
 	// AsOf returns the time at which the service's state was last known to be current, or zero if it is current now. It
@@ -58,7 +58,7 @@ type Options struct {
 	DirectiveTTL time.Duration
 	// Acted, if set, is called after each action, with the number of changed objects. At the start, it is called with 0
 	// for every kind of action, so that a metric exists before its first increment.
-	Acted func(action string, objects int)
+	OnAction func(action string, objects int)
 	// Term returns the context of the leader's term, with which live streams end. By default, it never ends.
 	Term func() context.Context
 }
@@ -103,7 +103,7 @@ type site struct {
 	// assigning serialises the creation of assignments.
 	assigning sync.Mutex
 	// boot is a random id of this process.
-	boot string
+	processID string
 	// manual caches the rendered pages of the manual, by name and theme.
 	manual sync.Map
 }
@@ -117,13 +117,13 @@ func New(o Options) (http.Handler, error) {
 	}
 	o.Logger = o.Logger.With(slog.String("component", "web"))
 	s := &site{
-		Options: o, assets: a, streams: make(chan struct{}, o.MaxStreams), boot: rand.Text()[:8],
+		Options: o, assets: a, streams: make(chan struct{}, o.MaxStreams), processID: rand.Text()[:8],
 		coalescer:     coalescer{turns: map[string]*renderSlot{}},
 		submissionLog: submissionLog{sent: map[string]*submission{}},
 	}
-	if s.Acted != nil {
+	if s.OnAction != nil {
 		for name := range actions() {
-			s.Acted(name, 0)
+			s.OnAction(name, 0)
 		}
 	}
 	return s.handler(), nil

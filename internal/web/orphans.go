@@ -16,15 +16,15 @@ func (p *screen) orphanList() []node {
 	list, err := p.Reader.Orphans(p.orphanQuery())
 	p.failed(err)
 	t := table(p, "orphans", "Orphans", orphanColumns(), list, p.orphanRow).
-		or(p.unmatched("No orphan matches.", "No open orphans.")).note(p.dismissedNote(p.get(paramInstance)))
+		ifEmpty(p.emptyListText("No orphan matches.", "No open orphans.")).note(p.dismissedNote(p.get(paramInstance)))
 	if p.get(paramState) != string(model.OrphanResolved) && list.Total > 0 {
-		t.Bulk = p.bulk(paramOrphan, list.Total, "dismiss", "Dismiss")
+		t.Bulk = p.bulkForm(paramOrphan, list.Total, "dismiss", "Dismiss")
 	}
 	claimable := func(o query.Orphan) bool {
-		return o.State != model.OrphanResolved && p.hadClaims(o.Group) && p.placed(&o) == nil
+		return o.State != model.OrphanResolved && p.hadClaims(o.Group) && p.placementOf(&o) == nil
 	}
 	if i := slices.IndexFunc(list.Items, claimable); i >= 0 {
-		t.links(p.action("Plan takeovers", "plan", paramGroup, list.Items[i].Group)...)
+		t.links(p.actionLink("Plan takeovers", "plan", paramGroup, list.Items[i].Group)...)
 	}
 	controls := []string{paramWork, paramState, paramCause}
 	if p.hadClaims(p.group()) || p.has(paramClaim) {
@@ -44,7 +44,7 @@ func orphanColumns() []views.Column {
 }
 
 // placed returns the subscription of an unresolved orphan if the service chooses its next owner, and otherwise nil.
-func (p *screen) placed(o *query.Orphan) *query.Placement {
+func (p *screen) placementOf(o *query.Orphan) *query.Placement {
 	if o.State == model.OrphanResolved {
 		return nil
 	}
@@ -63,20 +63,20 @@ func (p *screen) orphans(id string) node {
 	})
 	p.failed(err)
 	t := tableExcerpt(p, "orphans", "Orphans", nil, list, func(o *query.Orphan) views.Row {
-		return orphanLook(o, row(
+		return styleOrphanRow(o, row(
 			elementID("o", o.ID),
 			all(
 				span("name", p.subscriptionLink(o.Group, o.Subscription)),
 				p.inGroup(o.Group),
-				span("when", cmp.Or(say("drains {}", p.orphanDeadline(o)), p.orphanAge(o))),
+				span("when", cmp.Or(textf("drains {}", p.orphanDeadline(o)), p.orphanAge(o))),
 			),
 			all(views.Badge(causeOf(o)), p.peerLink(o.Group, o.InstanceID)),
 			all(p.orphanOutcome(o), p.orphanActions(o)),
 		))
 	})
-	more := p.beside("/orphans", paramInstance, id, paramState, p.get(paramOrphans))
+	more := p.inSameGroup("/orphans", paramInstance, id, paramState, p.get(paramOrphans))
 	return t.links(p.toggle(paramOrphans, "with resolved", "open only")).
-		or("This worker has no open orphans.").note(p.dismissedNote(id)).
+		ifEmpty("This worker has no open orphans.").note(p.dismissedNote(id)).
 		note(p.linkTo(more, plural(list.Total-len(list.Items), "and 1 more", "and {} more")))
 }
 
@@ -93,8 +93,8 @@ func (p *screen) dismissed(instance string) int {
 }
 
 func (p *screen) dismissedNote(instance string) node {
-	return p.linkTo(p.beside("/subscriptions"),
-		mark(toneNeutral, plural(p.dismissed(instance), "1 dismissed subscription", "{} dismissed subscriptions")))
+	return p.linkTo(p.inSameGroup("/subscriptions"),
+		coloured(toneNeutral, plural(p.dismissed(instance), "1 dismissed subscription", "{} dismissed subscriptions")))
 }
 
 func causeOf(o *query.Orphan) views.Status {
@@ -105,7 +105,7 @@ func orphanStatus(o *query.Orphan) views.Status {
 	return pick(o.State == model.OrphanResolved, status(toneGood, "Resolved"), stateStatus(&o.Status))
 }
 
-func orphanLook(o *query.Orphan, r views.Row) views.Row {
+func styleOrphanRow(o *query.Orphan, r views.Row) views.Row {
 	r.Key = orphanStatus(o).Key
 	r.Done = o.State == model.OrphanResolved
 	r.Urgent = !r.Done
@@ -114,27 +114,30 @@ func orphanLook(o *query.Orphan, r views.Row) views.Row {
 	return r
 }
 
-func (m moment) orphanAge(o *query.Orphan) node { return m.age(cmp.Or(o.Status.Since, o.OpenedAt)) }
+func (m renderTime) orphanAge(o *query.Orphan) node { return m.age(cmp.Or(o.Status.Since, o.OpenedAt)) }
 
-func (m moment) orphanDeadline(o *query.Orphan) node {
+func (m renderTime) orphanDeadline(o *query.Orphan) node {
 	running := o.State != model.OrphanResolved && (o.Cause == model.StatusDraining || o.Overdue)
 	return when(running, m.countdown(o.Deadline, o.Overdue))
 }
 
 func (p *screen) orphanRow(o *query.Orphan) views.Row {
-	return orphanLook(o, row(elementID("o", o.ID), all(p.subscriptionLink(o.Group, o.Subscription), p.inGroup(o.Group)),
-		views.Badge(orphanStatus(o)), p.orphanAge(o),
-		all(p.peerLink(o.Group, o.InstanceID), below(causeOf(o).Label, spaced(o.Intent), p.orphanDeadline(o))),
-		all(p.orphanOutcome(o), below(name(o.DismissReason)), p.orphanActions(o))))
+	return styleOrphanRow(
+		o,
+		row(elementID("o", o.ID), all(p.subscriptionLink(o.Group, o.Subscription), p.inGroup(o.Group)),
+			views.Badge(orphanStatus(o)), p.orphanAge(o),
+			all(p.peerLink(o.Group, o.InstanceID), subline(causeOf(o).Label, enumWords(o.Intent), p.orphanDeadline(o))),
+			all(p.orphanOutcome(o), subline(name(o.DismissReason)), p.orphanActions(o))),
+	)
 }
 
 func (p *screen) orphanActions(o *query.Orphan) node {
-	remedies := pick(p.hadClaims(o.Group), p.action("Assign", "assign", paramOrphan, o.ID), nil)
-	if x := p.placed(o); x != nil {
+	remedies := pick(p.hadClaims(o.Group), p.actionLink("Assign", "assign", paramOrphan, o.ID), nil)
+	if x := p.placementOf(o); x != nil {
 		remedies = p.remediesOf(x)
 	}
 	return when(o.State != model.OrphanResolved, rowActions(
-		slices.Concat(p.releaseAction(o.Claim), remedies, p.action("Dismiss", "dismiss", paramOrphan, o.ID)),
+		slices.Concat(p.releaseAction(o.Claim), remedies, p.actionLink("Dismiss", "dismiss", paramOrphan, o.ID)),
 		o.Subscription))
 }
 
@@ -144,42 +147,45 @@ func (p *screen) orphanOutcome(o *query.Orphan) node {
 	var fate node
 	c := o.Claim
 	a := o.Assignment
-	x := p.placed(o)
+	x := p.placementOf(o)
 	switch {
 	case o.State == model.OrphanResolved:
-		fate = all(mark(toneGood, spaced(o.Resolution)), p.ago(o.ResolvedAt), say("now runs on {}", covered))
+		fate = all(coloured(toneGood, enumWords(o.Resolution)), p.ago(o.ResolvedAt), textf("now runs on {}", covered))
 	case o.State == model.OrphanDelayed && p.hadClaims(o.Group):
-		fate = mark(toneAttention, cmp.Or(say("claims wait until {}", p.clock(o.DelayedUntil)), say("claims wait")))
+		fate = coloured(
+			toneAttention,
+			cmp.Or(textf("claims wait until {}", p.clock(o.DelayedUntil)), textf("claims wait")),
+		)
 	case c != nil:
 		fate = all(
-			say("claimed by {}", p.peerLink(o.Group, c.Holder)),
+			textf("claimed by {}", p.peerLink(o.Group, c.Holder)),
 			p.claimProgress(c),
-			dim(say("token {}", c.Token)),
+			dim(textf("token {}", c.Token)),
 		)
 	case a != nil:
-		fate = all(mark(toneAttention, "asked"), p.peerLink(o.Group, a.Target),
-			when(a.EndedAt.IsZero(), dim(say("valid {}", p.countdown(a.ExpiresAt, false)))))
+		fate = all(coloured(toneAttention, "asked"), p.peerLink(o.Group, a.Target),
+			when(a.EndedAt.IsZero(), dim(textf("valid {}", p.countdown(a.ExpiresAt, false)))))
 	case x != nil:
-		fate = cmp.Or(p.cause(x), say("It moves when another worker has room."))
+		fate = cmp.Or(p.cause(x), textf("It moves when another worker has room."))
 	case !p.hadClaims(o.Group):
-		fate = cmp.Or(say("covered by {}", covered), dim("no successor yet"))
+		fate = cmp.Or(textf("covered by {}", covered), dim("no successor yet"))
 	default:
-		fate = all(mark(orphanStatus(o).Key, "unclaimed"), say("covered by {}", covered))
+		fate = all(coloured(orphanStatus(o).Key, "unclaimed"), textf("covered by {}", covered))
 	}
 	return span("fate", fate)
 }
 
 // isIdle reports whether the holder of a claim is late to begin.
-func (m moment) isIdle(c *query.Claim) bool {
+func (m renderTime) isIdle(c *query.Claim) bool {
 	return !c.IdleAt.IsZero() && !m.now.Before(c.IdleAt)
 }
 
-func (m moment) claimProgress(c *query.Claim) node {
+func (m renderTime) claimProgress(c *query.Claim) node {
 	switch {
 	case m.isIdle(c):
-		return mark(toneAttention, say("has not started for {}", m.age(c.ReadyAt)))
+		return coloured(toneAttention, textf("has not started for {}", m.age(c.ReadyAt)))
 	case c.Ready:
-		return mark(toneGood, "ready")
+		return coloured(toneGood, "ready")
 	}
-	return dim(cmp.Or(say("not before {}", m.clock(c.NotBefore)), say("waits for the old owner")))
+	return dim(cmp.Or(textf("not before {}", m.clock(c.NotBefore)), textf("waits for the old owner")))
 }

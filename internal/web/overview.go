@@ -18,7 +18,7 @@ const peersPerPage, orphansPerPage, eventsPerPage, groupsShown = 40, 12, 15, 40
 const peersInOverview = 12
 
 // leaversInOverview is how many rows fit into the panel "Without a worker", whose height is fixed in app.css.
-const leaversInOverview = 3
+const leftWorkersInOverview = 3
 
 // overview renders the start page. Its rows and side panels have fixed heights, and panels that come and go stand below
 // them, so that nothing jumps during a rollout.
@@ -27,12 +27,12 @@ func (p *screen) overview() []node {
 		return p.firstSteps()
 	}
 	p.isOverview = true
-	troubles := p.worstTroubles(p.groupsListed(), false)
+	troubles := p.worstProblems(p.groupsListed(), false)
 	if table, is := troubles.(*panel); is {
 		table.Columns = nil // a list fits the narrow column
 	}
 	lead := []node{p.tiles(), p.groupTable(), p.filter(searchPeers, paramStatus), p.peers(peersInOverview)}
-	return []node{views.Block("overview", columns(lead, p.withoutWorker(leaversInOverview), p.nextDeadlines(),
+	return []node{views.Block("overview", columns(lead, p.withoutWorker(leftWorkersInOverview), p.nextDeadlines(),
 		p.massStaleness(), troubles, p.events(eventFilter{types: "peer.* group.* leader.* store.*"}))...)}
 }
 
@@ -81,19 +81,19 @@ func (p *screen) tiles() node {
 		active := to.get(paramStatus)+to.get(paramFlag) == filter
 		if n > 0 || active || !to.has(paramFlag) { // the tiles of the four statuses always show
 			tiles = append(tiles, views.Tile{
-				Status: status(key, label), Count: grouped(n), Href: p.url(to), Active: active, Note: note,
+				Status: status(key, label), Count: formatThousands(n), Href: p.url(to), Active: active, Note: note,
 			})
 		}
 	}
 	only := func(param, value string, n int) {
-		add(value, capital(value), n, p.beside(p.route, param, value), "")
+		add(value, capitalise(value), n, p.inSameGroup(p.route, param, value), "")
 	}
-	add("all", "Workers", countWorking(&g), p.beside(p.route), "")
+	add("all", "Workers", countWorking(&g), p.inSameGroup(p.route), "")
 	only(paramStatus, string(model.StatusHealthy), g.Peers[model.StatusHealthy])
 	only(paramStatus, string(model.StatusDraining), g.Peers[model.StatusDraining])
 	add(toneAttention, "Stale", g.Peers[model.StatusStale]-g.Replaced,
-		p.beside(p.route, paramStatus, string(model.StatusStale)),
-		pick(g.Replaced > 0, "+"+grouped(g.Replaced)+" replaced", ""))
+		p.inSameGroup(p.route, paramStatus, string(model.StatusStale)),
+		pick(g.Replaced > 0, "+"+formatThousands(g.Replaced)+" replaced", ""))
 	only(paramStatus, string(model.StatusTerminated), g.Peers[model.StatusTerminated])
 	only(paramFlag, flagOverdue, g.Overdue)
 	only(paramFlag, flagStuck, g.Stuck)

@@ -247,7 +247,7 @@ func TestDrain_ADrainReadsAsWhatItIs(t *testing.T) {
 	old.LastHeartbeat = &query.HeartbeatView{ReceivedAt: ago(time.Hour), InFlightCount: 99}
 
 	early.Shutdown.FinishedAt = ago(time.Second)
-	p := &screen{moment: moment{now}}
+	p := &screen{renderTime: renderTime{now}}
 	for x, want := range map[*query.Peer]string{
 		{}: "", &draining: "until 12:03:41 4 in flight", &old: "until 12:03:41 4 in flight", &over: "ended 12:03:10",
 		&early: "ended 12:03:10", &overdue: "since 12:02:11 0 in flight",

@@ -40,7 +40,7 @@ func table[R any](
 		t.Rows = append(t.Rows, row(&list.Items[i]))
 	}
 	t.note(when(list.Partial, "This search has read only a part of the records. The next page continues it."))
-	cursor := pick(id == paramClaims, paramClaims, paramCursor) // the claims stand beside another list
+	cursor := pick(id == paramClaims, paramClaims, paramCursor)
 	if p.has(cursor) {
 		t.Pages = append(t.Pages, p.to("First page", p.set(cursor, "")))
 	}
@@ -51,7 +51,7 @@ func table[R any](
 }
 
 func partOf(shown, total int) string {
-	return pick(shown == total, "", grouped(shown)+" of ") + grouped(total)
+	return pick(shown == total, "", formatThousands(shown)+" of ") + formatThousands(total)
 }
 
 // tableExcerpt is table without the links to further pages.
@@ -71,7 +71,7 @@ func listOf[R any](records []R, limit int) model.List[R] {
 func row(id string, cells ...any) views.Row { return views.Row{ID: id, Cells: each(cells, nodeOf)} }
 
 // or sets the text for a panel without rows.
-func (t *panel) or(parts ...any) *panel {
+func (t *panel) ifEmpty(parts ...any) *panel {
 	t.None = all(parts...)
 	return t
 }
@@ -87,7 +87,7 @@ func (t *panel) links(links ...views.Link) *panel {
 }
 
 // unmatched returns the text for an empty list, which depends on whether a filter is set.
-func (p *screen) unmatched(noMatch string, empty ...any) node {
+func (p *screen) emptyListText(noMatch string, empty ...any) node {
 	return pick(p.filtered(), all(noMatch, p.linkTo(p.unfiltered(), "Show all")), all(empty...))
 }
 

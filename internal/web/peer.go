@@ -28,17 +28,17 @@ func (p *screen) peer() []node {
 	spark := sparkline(x.Intervals, x.HeartbeatTimeout)
 	var intervals node
 	if spark != nil {
-		intervals = section("Heartbeat intervals", block("wide", drawing(spark)),
-			block("dim", say("{}, timeout {}; newest at the right.", spark.Label, durationText(x.HeartbeatTimeout))))
+		intervals = section("Heartbeat intervals", block("wide", sparkNode(spark)),
+			block("dim", textf("{}, timeout {}; newest at the right.", spark.Label, durationText(x.HeartbeatTimeout))))
 	}
 	subs := each(x.Subscriptions, func(s string) node { return p.subscriptionLink(x.Group, s) })
-	detail := views.Detail("peer", all(name(p.id), below(name(x.Group))),
-		block("state", views.Badge(peerStatus(&x)), span("big", p.drainTime(&x)), dim(spaced(n.Intent)),
+	detail := views.Detail("peer", all(name(p.id), subline(name(x.Group))),
+		block("state", views.Badge(peerStatus(&x)), span("big", p.drainTime(&x)), dim(enumWords(n.Intent)),
 			span("", inFlightText(&x)), flags(&x)),
-		when(len(x.Refusals) > 0, banner("refusals", views.ToneWarn, say("Fix this worker"),
+		when(len(x.Refusals) > 0, banner("refusals", views.ToneWarn, textf("Fix this worker"),
 			join("; ", each(x.Refusals, func(r *state.RefusedMessage) node { return name(r.String()) })))),
 		when(len(x.Typos) > 0,
-			banner("typos", views.ToneWarn, say("Check its messages"), join(" ", each(x.Typos, name)))),
+			banner("typos", views.ToneWarn, textf("Check its messages"), join(" ", each(x.Typos, name)))),
 		views.Buttons(p.peerActions(&x)), views.Facts(p.peerFacts(&x)...), intervals,
 		section("Subscriptions", cmp.Or(items("tags", subs), dim("None reported."))),
 		section("Pinned here", p.subscriptionLinks(x.Group, p.Reader.Pinned(key), namedInList)),
@@ -62,9 +62,9 @@ func (p *screen) labelLink(x *query.Peer, key string) node {
 	return p.linkTo(p.at("/peers", paramGroup, x.Group, paramLabel, key+"="+x.Labels[key]), name(x.Labels[key]))
 }
 
-func (m moment) peerFacts(x *query.Peer) []views.Fact {
+func (m renderTime) peerFacts(x *query.Peer) []views.Fact {
 	list := []views.Fact{
-		fact("Last heartbeat", cmp.Or(m.age(x.LastSeen), say("never"))), fact("First seen", m.clock(x.FirstSeen)),
+		fact("Last heartbeat", cmp.Or(m.age(x.LastSeen), textf("never"))), fact("First seen", m.clock(x.FirstSeen)),
 		fact("Incarnation", name(x.Incarnation)), fact("Last progress", m.age(x.ProgressAt)),
 		fact("Flapping until", when(x.Flapping, m.clock(x.FlappingUntil))), m.cordonFact(x),
 	}
@@ -73,14 +73,14 @@ func (m moment) peerFacts(x *query.Peer) []views.Fact {
 			list,
 			fact("In flight", hb.InFlightCount),
 			fact("Load factor", when(hasLoad(x), loadText(x))),
-			fact("Progress", given(hb.Progress)),
+			fact("Progress", optionalNumber(hb.Progress)),
 		)
 	}
 	if d := x.CrashDetection; d.By != "" {
-		list = append(list, fact("A crash shows after", all(durationText(d.After), below(d.Reason))))
+		list = append(list, fact("A crash shows after", all(durationText(d.After), subline(d.Reason))))
 	}
 	if x.ClockSkew != nil {
-		list = append(list, fact("Clock skew", signed(*x.ClockSkew)))
+		list = append(list, fact("Clock skew", signedDuration(*x.ClockSkew)))
 	}
 	if n := x.Shutdown; n != nil {
 		list = append(list, fact("Shutdown announced", m.clock(n.ReceivedAt)), fact("Deadline", m.clock(n.Deadline)))
@@ -88,7 +88,7 @@ func (m moment) peerFacts(x *query.Peer) []views.Fact {
 	return list
 }
 
-func given(n *int64) node {
+func optionalNumber(n *int64) node {
 	if n == nil {
 		return nil
 	}
@@ -103,8 +103,8 @@ func (p *screen) successors(key model.PeerKey) node {
 	}
 	return items("named", each(slices.Sorted(maps.Keys(takes)), func(to string) node {
 		subs := p.subscriptionLinks(key.Group, takes[to], namedInList)
-		return span("", cmp.Or(say("{} takes {}", p.peerLink(key.Group, to), subs),
-			span("late", say("No worker can take {}", subs))))
+		return span("", cmp.Or(textf("{} takes {}", p.peerLink(key.Group, to), subs),
+			span("late", textf("No worker can take {}", subs))))
 	}))
 }
 
@@ -112,18 +112,19 @@ func (p *screen) peerActions(x *query.Peer) (list []views.Link) {
 	who := pairValue(x.Group, x.InstanceID)
 	switch {
 	case x.Status == model.StatusDraining:
-		list = p.action("Cancel the drain", "cancel-drain", paramPeer, who)
+		list = p.actionLink("Cancel the drain", "cancel-drain", paramPeer, who)
 	case x.Shutdown != nil:
 	case len(x.Directives) > 0:
-		list = p.action("Withdraw the request to drain", "withdraw", paramPeer, who)
+		list = p.actionLink("Withdraw the request to drain", "withdraw", paramPeer, who)
 	default:
-		list = p.action("Ask to drain", "drain", paramPeer, who)
+		list = p.actionLink("Ask to drain", "drain", paramPeer, who)
 	}
 	list = append(list, p.cordonAction(x)...)
 	if !hasEnded(x) {
 		return list
 	}
-	return append(list, p.action("Forget", "forget", paramPeer, who, paramBack, p.beside("/peers").String())...)
+	back := p.inSameGroup("/peers").String()
+	return append(list, p.actionLink("Forget", "forget", paramPeer, who, paramBack, back)...)
 }
 
 // formerPeer renders the page of a forgotten worker, from its events in the journal.
@@ -142,7 +143,7 @@ func (p *screen) formerPeer(key model.PeerKey) []node {
 	}
 	slices.Sort(subs)
 	return columns([]node{
-		views.Detail("peer", all(name(p.id), below(name(key.Group))),
+		views.Detail("peer", all(name(p.id), subline(name(key.Group))),
 			block("state", views.Badge(status(toneNeutral, "Gone")), dim("This page is made from its last events.")),
 			views.Facts(fact("Joined", p.clock(last[model.EventPeerJoined])),
 				fact("Shutdown announced", p.clock(last[model.EventPeerDraining])),

@@ -35,19 +35,20 @@ func (p *screen) peers(limit int) node {
 	list, err := p.Reader.Peers(q)
 	p.failed(err)
 	t := table(p, "peers", "Workers", peerColumns(), list, p.peerRow)
-	t.Bulk = p.bulk(paramPeer, list.Total, "drain", "Ask to drain", "forget", "Forget")
+	t.Bulk = p.bulkForm(paramPeer, list.Total, "drain", "Ask to drain", "forget", "Forget")
 	g, total := p.counts(p.group())
 	if !q.HideEnded {
-		return t.or(p.unmatched("No worker matches.", "No worker matches."))
+		return t.ifEmpty(p.emptyListText("No worker matches.", "No worker matches."))
 	}
 	t.Count = "" // the tiles have the counts
 	withStatus := func(s model.Status) view { return p.with(paramStatus, string(s)) }
-	return t.or(pick(total > 0, say("No worker is running."), p.unmatched("No worker matches.", "No worker matches."))).
-		note(join(" · ", nodes(
-			p.linkTo(withStatus(model.StatusTerminated),
-				plural(g.Peers[model.StatusTerminated], "1 terminated worker", "{} terminated workers")),
-			p.linkTo(withStatus(model.StatusStale),
-				plural(g.Replaced, "1 replaced worker", "{} replaced workers")))))
+	empty := pick(total > 0, textf("No worker is running."),
+		p.emptyListText("No worker matches.", "No worker matches."))
+	return t.ifEmpty(empty).note(join(" · ", nodes(
+		p.linkTo(withStatus(model.StatusTerminated),
+			plural(g.Peers[model.StatusTerminated], "1 terminated worker", "{} terminated workers")),
+		p.linkTo(withStatus(model.StatusStale),
+			plural(g.Replaced, "1 replaced worker", "{} replaced workers")))))
 }
 
 func peerColumns() []views.Column {
@@ -73,19 +74,22 @@ func (p *screen) peerRow(x *query.Peer) views.Row {
 		load = all(loadText(x), bar(share, 1, share >= loadHigh))
 	}
 	subs, orphans := x.Subscriptions, x.OpenOrphans
-	if x.Placed { // the service has placed its work anew, or says why not
+	if x.Placed { // for placed work, show where the service has moved it, or why it has not
 		subs = pick(hasEnded(x), nil, subs)
 		orphans = 0
 	}
 	st := peerStatus(x)
 	r := row(elementID("p", x.Group, x.InstanceID),
 		all(pick(p.isOverview, p.shortPeerLink, p.peerLink)(x.Group, x.InstanceID),
-			below(p.inGroup(x.Group), flags(x))),
-		all(views.Badge(st), below(mark(pick(isLeaving(x), toneChanging, toneAttention),
+			subline(p.inGroup(x.Group), flags(x))),
+		all(views.Badge(st), subline(coloured(pick(isLeaving(x), toneChanging, toneAttention),
 			plural(orphans, "1 orphan", "{} orphans")))),
-		cmp.Or(p.age(x.LastSeen), dim("never")), all(p.drainTime(x), below(inFlightText(x))),
+		cmp.Or(p.age(x.LastSeen), dim("never")), all(p.drainTime(x), subline(inFlightText(x))),
 		span("subs", p.subscriptionLinks(x.Group, subs, 1)),
-		load, span("ver tail", p.labelLink(x, model.VersionLabel)), drawing(sparkline(x.Intervals, x.HeartbeatTimeout)))
+		load,
+		span("ver tail", p.labelLink(x, model.VersionLabel)),
+		sparkNode(sparkline(x.Intervals, x.HeartbeatTimeout)),
+	)
 	r.Key = st.Key
 	r.Pick = pairValue(x.Group, x.InstanceID)
 	r.Name = x.InstanceID
@@ -116,7 +120,7 @@ func leavingStatus(st model.Status, due, overdue bool) views.Status {
 	case due:
 		return status(toneChanging, "Draining")
 	}
-	return status(string(st), capital(string(st)))
+	return status(string(st), capitalise(string(st)))
 }
 
 func flags(x *query.Peer) node {
@@ -125,23 +129,26 @@ func flags(x *query.Peer) node {
 		span("flag", when(x.LastHeartbeat != nil && x.LastHeartbeat.IsLeader, "leader")),
 		span("flag late", when(x.Stuck && x.Status != model.StatusHealthy, "stuck")),
 		span("flag late", when(x.Flapping, "flapping")), span("flag late", when(x.IDConflict, "id conflict")),
-		span("flag", when(skew.Abs() > skewShown, say("clock {}", signed(skew)))),
+		span("flag", when(skew.Abs() > skewShown, textf("clock {}", signedDuration(skew)))),
 		span("flag late", when(len(x.Refusals) > 0, "message refused")),
 		span("flag late", when(len(x.Typos) > 0, "mistyped key")), span("flag", when(x.Cordon != nil, "cordoned")),
 		span("flag", when(len(x.Directives) > 0, "drain requested")))
 }
 
 // drainTime counts down, or says when the drain ended.
-func (m moment) drainTime(x *query.Peer) node {
+func (m renderTime) drainTime(x *query.Peer) node {
 	switch n := x.Shutdown; {
 	case n == nil:
 		return nil
-	case !isLeaving(x): // a late worker worked until its last heartbeat
+	case !isLeaving(x): // a worker that overran its deadline worked until its last heartbeat
 		return dim(
-			say("ended {}", m.clock(cmp.Or(n.FinishedAt, pick(x.LastSeen.After(n.Deadline), x.LastSeen, n.Deadline)))),
+			textf(
+				"ended {}",
+				m.clock(cmp.Or(n.FinishedAt, pick(x.LastSeen.After(n.Deadline), x.LastSeen, n.Deadline))),
+			),
 		)
 	case x.EndUncertain && !x.Overdue:
-		return say("due now")
+		return textf("due now")
 	}
 	return m.countdown(x.Shutdown.Deadline, x.Overdue)
 }
@@ -158,7 +165,7 @@ func inFlightText(x *query.Peer) node {
 	if !isLeaving(x) {
 		return nil
 	}
-	return say("{} in flight", inFlight(x))
+	return textf("{} in flight", inFlight(x))
 }
 
 func loadFactor(x *query.Peer) float64 {
@@ -185,18 +192,18 @@ func (p *screen) labelTable() node {
 	_, total := p.counts(p.group())
 	t := tableExcerpt(p, "labels", "", labelColumns(), listOf(counts, len(counts)),
 		func(c *query.LabelCount) views.Row {
-			value := pick(c.Without, dim(say("without {}", by)),
+			value := pick(c.Without, dim(textf("without {}", by)),
 				p.linkTo(p.with(paramLabel, by+"="+c.Value), name(cmp.Or(c.Value, `""`))))
 			cells := []any{value, all(c.Total, bar(c.Total, total, false))}
 			for _, st := range statuses() {
-				cells = append(cells, tally(string(st), c.Peers[st]))
+				cells = append(cells, colouredCount(string(st), c.Peers[st]))
 			}
 			return row(elementID("l", c.Value, strconv.FormatBool(c.Without)),
-				append(cells, tally(toneWarning, c.Overdue), tally(toneAttention, c.Orphaned))...)
+				append(cells, colouredCount(toneWarning, c.Overdue), colouredCount(toneAttention, c.Orphaned))...)
 		})
-	t.Title = say("By {}", by)
+	t.Title = textf("By {}", by)
 	t.Count = ""
-	return t.or("There are no workers to compare.").
+	return t.ifEmpty("There are no workers to compare.").
 		note(plural(others, "1 worker has another value", "{} workers have other values"))
 }
 

@@ -19,10 +19,10 @@ func (p *screen) period() (query.Period, error) {
 
 func parsePeriod(from, to string, now time.Time) (period query.Period, err error) {
 	const day = 24 * time.Hour
-	if period.From, err = parseMoment(from, now, now.Add(-day)); err != nil {
+	if period.From, err = parseTimeBound(from, now, now.Add(-day)); err != nil {
 		return query.Period{}, err
 	}
-	if period.To, err = parseMoment(to, now, cmp.Or(period.From, now.Add(-day))); err != nil {
+	if period.To, err = parseTimeBound(to, now, cmp.Or(period.From, now.Add(-day))); err != nil {
 		return query.Period{}, err
 	}
 	if !period.To.IsZero() && !period.From.Before(period.To) {
@@ -33,7 +33,7 @@ func parsePeriod(from, to string, now time.Time) (period query.Period, err error
 
 // parseMoment reads an age, a time of day or a date. A time of day means the first one after the given moment. Without
 // an offset, times are in UTC.
-func parseMoment(text string, now, after time.Time) (time.Time, error) {
+func parseTimeBound(text string, now, after time.Time) (time.Time, error) {
 	plain := strings.ToUpper(strings.TrimSpace(text))
 	plain = strings.TrimSpace(strings.TrimSuffix(strings.TrimSuffix(plain, "UTC"), "AGO"))
 	if plain == "" || plain == "NOW" {
@@ -54,7 +54,7 @@ func parseMoment(text string, now, after time.Time) (time.Time, error) {
 	if t, err := time.Parse(time.DateOnly, plain); err == nil {
 		return t, nil
 	}
-	return time.Time{}, fmt.Errorf("%s is no time; write 2h, 7d, 03:00 or 2026-03-14 03:00", short(text))
+	return time.Time{}, fmt.Errorf("%s is no time; write 2h, 7d, 03:00 or 2026-03-14 03:00", shortName(text))
 }
 
 func nextTimeOfDay(clock, after time.Time) time.Time {
@@ -66,11 +66,11 @@ func nextTimeOfDay(clock, after time.Time) time.Time {
 	return t
 }
 
-func periodFault(err error) node {
+func periodError(err error) node {
 	if err == nil {
 		return nil
 	}
-	return banner("period", views.ToneWarn, say("The time range is ignored"), all(err.Error()+"."))
+	return banner("period", views.ToneWarn, textf("The time range is ignored"), all(err.Error()+"."))
 }
 
 // periodForm chooses the time range of a page that has no other filter.
@@ -82,5 +82,5 @@ func (p *screen) periodForm() node {
 		Fields: []views.Field{
 			withSelected(p.control(paramFrom), p.get(paramFrom)), withSelected(p.control(paramTo), p.get(paramTo)),
 		},
-	}), periodFault(fault))
+	}), periodError(fault))
 }

@@ -23,16 +23,16 @@ func (p *screen) plan() []node {
 	if p.failed(nameNotFound(err, "plan")) {
 		return nil
 	}
-	p.about("Plan for "+plan.Group, "Assignments", p.at("/assignments"))
+	p.setRecordTitle("Plan for "+plan.Group, "Assignments", p.at("/assignments"))
 	return []node{
 		views.Detail(
 			"plan",
-			say("Plan for {}", plan.Group),
+			textf("Plan for {}", plan.Group),
 			block("state", p.planBadge(&plan)),
 			views.Buttons(
 				pick(
 					len(plan.Choices) > 0 && p.isOpen(&plan),
-					p.action("Apply", "apply-plan", paramPlan, plan.ID),
+					p.actionLink("Apply", "apply-plan", paramPlan, plan.ID),
 					nil,
 				),
 			),
@@ -45,11 +45,17 @@ func (p *screen) plan() []node {
 			choiceColumns(),
 			listOf(plan.Choices, len(plan.Choices)),
 			func(c *model.Choice) views.Row {
-				return row(elementID("x", c.Subscription),
-					all(p.subscriptionLink(plan.Group, c.Subscription), below(say("orphaned {}", p.ago(c.OpenedAt)))),
-					p.peerLink(plan.Group, c.TargetInstanceID), name(c.Reason))
+				return row(
+					elementID("x", c.Subscription),
+					all(
+						p.subscriptionLink(plan.Group, c.Subscription),
+						subline(textf("orphaned {}", p.ago(c.OpenedAt))),
+					),
+					p.peerLink(plan.Group, c.TargetInstanceID),
+					name(c.Reason),
+				)
 			},
-		).or(
+		).ifEmpty(
 			"There is no orphan to assign, or no worker to take one.",
 		),
 	}
@@ -63,20 +69,20 @@ func choiceColumns() []views.Column {
 	}
 }
 
-func (m moment) isOpen(plan *state.Plan) bool {
+func (m renderTime) isOpen(plan *state.Plan) bool {
 	return plan.AppliedAt.IsZero() && m.now.Before(plan.ExpiresAt)
 }
 
-func (m moment) planBadge(plan *state.Plan) node {
+func (m renderTime) planBadge(plan *state.Plan) node {
 	over := pick(plan.AppliedAt.IsZero(), status(toneNeutral, "Expired"), status(toneGood, "Applied"))
 	return views.Badge(pick(m.isOpen(plan), status(toneChanging, "Proposed"), over))
 }
 
-func (m moment) planFacts(plan *state.Plan) []views.Fact {
+func (m renderTime) planFacts(plan *state.Plan) []views.Fact {
 	return []views.Fact{
 		fact(
 			"Strategy",
-			spaced(plan.Strategy),
+			enumWords(plan.Strategy),
 		),
 		fact("Made", m.clock(plan.CreatedAt)),
 		fact("Applied", m.clock(plan.AppliedAt)),
@@ -97,12 +103,12 @@ func (p *screen) planTable() node {
 				elementID("pl", plan.ID),
 				all(p.linkTo(p.at(planRoute(plan.ID)), planContent(plan)), p.inGroup(plan.Group)),
 				p.planBadge(plan),
-				spaced(plan.Strategy),
+				enumWords(plan.Strategy),
 				p.ago(plan.CreatedAt),
 			)
 		},
 	).links(
-		p.action("Plan takeovers", "plan", paramGroup, p.group())...).or(
+		p.actionLink("Plan takeovers", "plan", paramGroup, p.group())...).ifEmpty(
 		"No plan was made in the last half hour.",
 	)
 }
@@ -121,27 +127,27 @@ func planContent(plan *state.Plan) string {
 	slices.Sort(targets)
 	return pick(targets == nil, "nothing to assign", fmt.Sprintf(
 		"%s to %s",
-		counted(
+		countNoun(
 			len(plan.Choices),
 			"subscription",
 			"subscriptions",
 		),
-		counted(len(slices.Compact(targets)), "worker", "workers"),
+		countNoun(len(slices.Compact(targets)), "worker", "workers"),
 	))
 }
 
 // askPlan makes a plan. Applying it is another step.
 func (f *form) askPlan() (*confirmation, error) {
-	q := newConfirmation("Make the plan", say("Plan takeovers for the open orphans?"))
+	q := newConfirmation("Make the plan", textf("Plan takeovers for the open orphans?"))
 	group := f.groupField(paramIn, "", func(g query.GroupSummary) string {
-		return " · " + counted(g.OpenOrphans, "open orphan", "open orphans")
+		return " · " + countNoun(g.OpenOrphans, "open orphan", "open orphans")
 	})
 	group.Required = true
 	group.Value = f.values.Get(paramGroup)
 	q.needsToken = true
 	q.Effects = nodes("A plan is a proposal. Nothing is assigned until you apply it.",
 		"It gives a group's unclaimed, unassigned orphans to healthy workers that are neither stuck nor asked to drain.")
-	q.Fields = []views.Field{group, field(paramStrategy, "Strategy",
+	q.Fields = []views.Field{group, selectField(paramStrategy, "Strategy",
 		string(model.StrategyLeastLoaded), "Least loaded: the worker with the fewest subscriptions",
 		string(model.StrategySticky), "Sticky: the worker that claimed it last, else the least loaded",
 		string(model.StrategyRendezvous), "Rendezvous: by hash, so that few move when workers join or leave")}
@@ -163,7 +169,7 @@ func (f *form) askPlan() (*confirmation, error) {
 // askApply turns a plan into assignments.
 func (f *form) askApply() (*confirmation, error) {
 	plan, err := f.Reader.PlanByID(f.values.Get(paramPlan))
-	q := newConfirmation("Apply the plan", say("Assign {}?", planContent(&plan)), plan.ID)
+	q := newConfirmation("Apply the plan", textf("Assign {}?", planContent(&plan)), plan.ID)
 	q.Group = plan.Group
 	q.Facts = f.planFacts(&plan)
 	q.count = len(plan.Choices)
@@ -171,7 +177,7 @@ func (f *form) askApply() (*confirmation, error) {
 		"If the orphans or the workers have changed since the plan was made, nothing is assigned.")
 	switch {
 	case !plan.AppliedAt.IsZero():
-		q.already = "The plan is applied already"
+		q.noChangeMessage = "The plan is applied already"
 	case len(plan.Choices) == 0:
 		q.Blocked = "The plan has no assignments, so there is nothing to apply."
 	case !f.isOpen(&plan):

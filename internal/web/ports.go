@@ -22,7 +22,7 @@ type Commands interface {
 	SetCheckpoint(ctx context.Context, k model.SubscriptionKey, value string) (*state.Checkpoint, error)
 	Cordon(ctx context.Context, key model.PeerKey, reason string) (query.Cordon, error)
 	Uncordon(ctx context.Context, key model.PeerKey) error
-	Choose(group string, patterns []string) (names []string, err error)
+	ExpandNames(group string, patterns []string) (names []string, err error)
 	DismissOrphan(ctx context.Context, id, reason string) (query.Orphan, error)
 	ReleaseClaim(ctx context.Context, id string) (query.Claim, error)
 	Assign(ctx context.Context, a model.Assignment) (state.Assignment, error)

@@ -9,7 +9,7 @@ import (
 )
 
 // reader has the permissions of the dashboard's user.
-type reader struct {
+type viewer struct {
 	// rights is the principal without its name, so that users with equal rights share renderings.
 	rights auth.Principal
 	// groups are those that the token is bound to.
@@ -18,20 +18,20 @@ type reader struct {
 	readOnly bool
 }
 
-func (s *site) readerOf(r *http.Request) reader {
+func (s *site) viewerOf(r *http.Request) viewer {
 	p := auth.From(r.Context())
 	p.Name = ""
-	return reader{p, p.Team(), s.ReadOnly(r.Context())}
+	return viewer{p, p.Team(), s.ReadOnly(r.Context())}
 }
 
-func (r reader) bound() bool { return r.groups.Bound() }
+func (r viewer) isLimited() bool { return r.groups.Restricted() }
 
 // sourcesFor restricts the site's data to the reader's groups.
-func (s *site) sourcesFor(r reader) (Reader, Webhooks) {
-	if !r.bound() {
+func (s *site) sourcesFor(r viewer) (Reader, Webhooks) {
+	if !r.isLimited() {
 		return s.Reader, s.Webhooks
 	}
-	return query.Narrow(s.Reader, r.groups), s.Webhooks.For(r.groups)
+	return query.RestrictTo(s.Reader, r.groups), s.Webhooks.For(r.groups)
 }
 
 // requiredScope returns the scope that an action needs. Only an admin may change where events are sent.
@@ -44,13 +44,13 @@ func requiredScope(action string) auth.Scope {
 }
 
 // refusesAction reports whether the reader's binding excludes an action, because it concerns all groups.
-func (r reader) refusesAction(action string) bool {
-	return action == "hand-over" && r.rights.For(requiredScope(action)).Team().Bound()
+func (r viewer) refusesAction(action string) bool {
+	return action == "hand-over" && r.rights.For(requiredScope(action)).Team().Restricted()
 }
 
 // refusesPage reports whether the reader's binding excludes a page. group is the one that the address names, or "".
-func (r reader) refusesPage(page route, group string) bool {
-	return r.bound() && (page.path == "/system" || group != "" && !r.groups.Has(group))
+func (r viewer) refusesPage(page route, group string) bool {
+	return r.isLimited() && (page.path == "/system" || group != "" && !r.groups.Has(group))
 }
 
 // mayDo reports whether the user may do an action. An empty action stands for any action of an operator.
@@ -66,7 +66,7 @@ func (p *screen) mayDoTo(action string, pairs ...string) bool {
 		return may
 	}
 	groups := p.reader.rights.For(requiredScope(action)).Team()
-	records, webhooks := p.sourcesFor(reader{groups: groups})
+	records, webhooks := p.sourcesFor(viewer{groups: groups})
 	var err error
 	switch id := pairs[1]; pairs[0] {
 	case paramGroup:
@@ -101,8 +101,8 @@ func actingAs(r *http.Request, action string) *http.Request {
 
 // refuseUnbound responds with 403 to a request for a group that the token does not cover. The page repeats nothing from
 // the URL.
-func (s *site) refuseUnbound(w http.ResponseWriter, r *http.Request, group string, need auth.Scope) {
-	reader := s.readerOf(r)
+func (s *site) forbidGroup(w http.ResponseWriter, r *http.Request, group string, need auth.Scope) {
+	reader := s.viewerOf(r)
 	hint := pick(reader.rights.WouldGain(group, need), auth.AddUpHint, "")
 	s.refuse(auth.RefusedBinding)
 	s.fail(w, r, http.StatusForbidden, "Your token does not allow this",

@@ -33,7 +33,7 @@ type narrowable struct{ Webhooks }
 
 func (narrowable) For(model.Team) *webhook.Webhooks { return nil }
 
-func (s *stage) SummaryOf(model.Team) query.Summary { return s.Glance("") }
+func (s *stage) SummaryOf(model.Team) query.Summary { return s.BoundedSummary("") }
 
 func TestMayDoTo_OffersAndAllowsActionsOnlyInTheOperatedGroup(t *testing.T) {
 	t.Parallel()

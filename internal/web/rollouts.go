@@ -65,9 +65,9 @@ func (p *screen) progress(b *query.Board) node {
 }
 
 func (p *screen) withoutRollout(b *query.Board) node {
-	about := say("The workers run {}.", few(b.Versions, len(b.Versions), namesShown, versionName))
+	about := textf("The workers run {}.", firstFew(b.Versions, len(b.Versions), namesShown, versionName))
 	if slices.Equal(b.Versions, []string{""}) {
-		about = when(b.Watched, say("To see rollouts here, send the label {} in each heartbeat.", model.VersionLabel))
+		about = when(b.Watched, textf("To see rollouts here, send the label {} in each heartbeat.", model.VersionLabel))
 	}
 	return all(span("big", worstSegment(b.Segments)), span("sub", about))
 }
@@ -80,21 +80,21 @@ func worstSegment(g state.Segments) node {
 			"{} subscriptions are stalled or in a crash loop"),
 		plural(int(g.HandingOver), "1 subscription is handing over", "{} subscriptions are handing over"),
 		plural(int(g.Total()), "1 subscription is running", "{} subscriptions are running"),
-		say("No subscription is running"))
+		textf("No subscription is running"))
 }
 
 // rolloutSentence gives the verdict with its figures. Pass the group's Progress only for the rollout that it has.
 func (p *screen) rolloutSentence(r *query.RolloutRecord, now *query.Progress) node {
 	g, _ := p.counts(r.Group)
 	overdue := plural(g.Overdue, "1 worker is past its deadline", "{} workers are past their deadline")
-	times := say("started {}", p.ago(r.Start()))
+	times := textf("started {}", p.ago(r.Start()))
 	if r.End != "" {
-		times = say("ended {}, after {}", p.ago(r.EndedAt), roughly(r, r.EndedAt.Sub(r.Start())))
+		times = textf("ended {}, after {}", p.ago(r.EndedAt), rolloutDuration(r, r.EndedAt.Sub(r.Start())))
 	}
-	return all(span("big", rolloutName(r), mark(rolloutBadge(r).Key, r.Phrase)), span("sub", join(" · ", nodes(
-		name(r.Detail), times, restOf(now.Rest),
-		when(r.Outlook == model.OutlookOnHold, say("last change {}", p.ago(now.MovedAt))),
-		pick(r.LongestGap > 0, say("longest gap {}", roughly(r, r.LongestGap)), when(!r.Uncertain, "no gap")),
+	return all(span("big", rolloutName(r), coloured(rolloutBadge(r).Key, r.Phrase)), span("sub", join(" · ", nodes(
+		name(r.Detail), times, remainingTime(now.Remaining),
+		when(r.Outlook == model.OutlookOnHold, textf("last change {}", p.ago(now.MovedAt))),
+		pick(r.LongestGap > 0, textf("longest gap {}", rolloutDuration(r, r.LongestGap)), when(!r.Uncertain, "no gap")),
 		when(r.Uncertain, "times are uncertain, because the store or the bus was down"),
 		when(r.Log.CrashCount > 0 || !r.Outlook.HasBadRuns(),
 			crashesOf(r, pick(r.End == "", "no new worker has crashed", "no crash during the rollout"))),
@@ -103,18 +103,18 @@ func (p *screen) rolloutSentence(r *query.RolloutRecord, now *query.Progress) no
 }
 
 // roughly writes one of a rollout's figures, with a question mark if it is uncertain.
-func roughly(r *query.RolloutRecord, d time.Duration) string {
+func rolloutDuration(r *query.RolloutRecord, d time.Duration) string {
 	return durationText(d) + pick(r.Uncertain, "?", "")
 }
 
-func restOf(rest time.Duration) node {
+func remainingTime(rest time.Duration) node {
 	switch {
 	case rest == 0:
 		return nil
 	case rest < 45*time.Second:
-		return say("under a minute left")
+		return textf("under a minute left")
 	}
-	return say("about {} left", durationText(time.Duration(math.Round(rest.Minutes()))*time.Minute))
+	return textf("about {} left", durationText(time.Duration(math.Round(rest.Minutes()))*time.Minute))
 }
 
 // crashesOf renders a rollout's count of crashes. It is nil for a rollout that an older version recorded without one.
@@ -140,11 +140,11 @@ func (p *screen) rolloutList() []node {
 	return []node{tableExcerpt(p, "rollouts", "Rollouts", columns, listOf(records, len(records)),
 		func(r *query.RolloutRecord) views.Row {
 			return row("rollout-"+decimal(r.Number),
-				all(p.linkTo(p.rolloutView(r), rolloutName(r)), below(name(r.Detail))),
+				all(p.linkTo(p.rolloutView(r), rolloutName(r)), subline(name(r.Detail))),
 				views.Badge(rolloutBadge(r)), p.clock(r.Start()),
-				when(r.End != "", roughly(r, r.EndedAt.Sub(r.Start()))),
-				r.Moves, roughly(r, r.LongestGap), crashesOf(r, "none"))
-		}).or(say("No rollout is on record. coordsvc records one when workers with a new label {} join.",
+				when(r.End != "", rolloutDuration(r, r.EndedAt.Sub(r.Start()))),
+				r.Moves, rolloutDuration(r, r.LongestGap), crashesOf(r, "none"))
+		}).ifEmpty(textf("No rollout is on record. coordsvc records one when workers with a new label {} join.",
 		model.VersionLabel))}
 }
 
@@ -161,7 +161,7 @@ func (p *screen) rolloutPage() []node {
 	r := &records[i]
 	p.title = "Rollout of " + cmp.Or(r.Version, group)
 	progress := p.Reader.Progress(group)
-	drawn := endedHistory(r)
+	drawn := endedRolloutChart(r)
 	if current := progress.Current(); current == nil || current.Number != r.Number {
 		progress = query.Progress{}
 		if n := len(r.Log.Samples); n > 0 {
@@ -170,27 +170,32 @@ func (p *screen) rolloutPage() []node {
 		}
 	}
 	if r.End == "" {
-		past := history{rollout: r, samples: r.Log.Samples, drains: p.drainsOf(group).Items}
-		drawn = past.upTo(p.now, progress.Segments)
+		past := chartData{rollout: r, samples: r.Log.Samples, drains: p.drainsOf(group).Items}
+		drawn = past.extendTo(p.now, progress.Segments)
 	}
 	parts := segmentsOf(progress.Segments, r)
 	logged := len(drawn.samples) > 0
 	return []node{
 		views.Heading(p.title),
-		&panel{views.Panel{
-			ID: "rollout", Title: p.rolloutSentence(r, &progress),
-			Form: when(logged, block("progress", segmentBar(parts), segmentLegend(parts, 0))),
-			Links: []views.Link{p.to("events", p.beside("/events", paramFrom, moment8601(r.Start().Add(-time.Minute)),
-				paramTo, pick(r.End == "", "", moment8601(drawn.to.Add(time.Minute)))))},
-			Notes: append(each(r.FailedRuns, func(run query.Run) node { return p.failedRun(&run) }), nodes(
-				when(!logged, "An older version of coordsvc has recorded this rollout, so it has no chart."),
-				when(logged && r.End != "", "The bar shows the group at the end of this rollout."))...),
-		}},
+		&panel{
+			views.Panel{
+				ID:    "rollout",
+				Title: p.rolloutSentence(r, &progress),
+				Form:  when(logged, block("progress", segmentBar(parts), segmentLegend(parts, 0))),
+				Links: []views.Link{
+					p.to("events", p.inSameGroup("/events", paramFrom, formatRFC3339(r.Start().Add(-time.Minute)),
+						paramTo, pick(r.End == "", "", formatRFC3339(drawn.to.Add(time.Minute))))),
+				},
+				Notes: append(each(r.FailedRuns, func(run query.Run) node { return p.failedRun(&run) }), nodes(
+					when(!logged, "An older version of coordsvc has recorded this rollout, so it has no chart."),
+					when(logged && r.End != "", "The bar shows the group at the end of this rollout."))...),
+			},
+		},
 		when(logged, p.chart(drawn), block("pair even", p.rolloutCrashes(r), p.rolloutGaps(r))),
 	}
 }
 
-func moment8601(t time.Time) string { return t.UTC().Format(time.RFC3339) }
+func formatRFC3339(t time.Time) string { return t.UTC().Format(time.RFC3339) }
 
 func (p *screen) rolloutCrashes(r *query.RolloutRecord) node {
 	crashes := slices.Clone(r.Log.Crashes)
@@ -204,7 +209,7 @@ func (p *screen) rolloutCrashes(r *query.RolloutRecord) node {
 		n++ // workers without an incarnation may crash twice under one name
 		return row("crash-"+strconv.Itoa(list.Total-n), p.peerLink(r.Group, c.ID), p.clock(c.EndedAt),
 			durationText(c.EndedAt.Sub(c.BeganAt)))
-	}).or("No worker of the new version has crashed.")
+	}).ifEmpty("No worker of the new version has crashed.")
 }
 
 func (p *screen) rolloutGaps(r *query.RolloutRecord) node {
@@ -212,8 +217,8 @@ func (p *screen) rolloutGaps(r *query.RolloutRecord) node {
 	t := tableExcerpt(p, "gaps", "Longest gaps", columns, listOf(r.Log.Gaps, state.MaxGapsKept),
 		func(g *state.WorkGap) views.Row {
 			return row(elementID("gap", g.Subscription), p.subscriptionLink(r.Group, g.Subscription),
-				roughly(r, g.Length))
+				rolloutDuration(r, g.Length))
 		})
 	t.Count = ""
-	return t.or("No subscription has had a gap.")
+	return t.ifEmpty("No subscription has had a gap.")
 }

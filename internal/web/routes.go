@@ -109,10 +109,10 @@ func (s *site) dispatch(w http.ResponseWriter, r *http.Request, path string) {
 func isUpdate(r *http.Request) bool { return r.Header.Get("X-Live") != "" }
 
 func (s *site) show(w http.ResponseWriter, r *http.Request, page route, id string) {
-	reader := s.readerOf(r)
+	reader := s.viewerOf(r)
 	if reader.refusesPage(page, r.URL.Query().Get(paramGroup)) ||
 		page.path == "/groups/" && reader.refusesPage(page, id) {
-		s.refuseUnbound(w, r, pick(page.path == "/groups/", id, r.URL.Query().Get(paramGroup)), auth.Viewer)
+		s.forbidGroup(w, r, pick(page.path == "/groups/", id, r.URL.Query().Get(paramGroup)), auth.Viewer)
 		return
 	}
 	v, err := parseView(page.path+url.PathEscape(id), r.URL.Query())
@@ -125,7 +125,7 @@ func (s *site) show(w http.ResponseWriter, r *http.Request, page route, id strin
 	}
 	render := func(ctx context.Context) renderedPage {
 		p := s.screen(r, v)
-		if reader.bound() && id == "" && !v.has(paramGroup) { // its lists show one group at a time
+		if reader.isLimited() && id == "" && !v.has(paramGroup) {
 			p.setView(v.set(paramGroup, p.firstGroup()))
 		}
 		p.id = id
@@ -136,7 +136,7 @@ func (s *site) show(w http.ResponseWriter, r *http.Request, page route, id strin
 			return renderedPage{err: p.err}
 		}
 		first := pick(id == "" && p.heading == nil, views.Heading(page.label), p.crumb)
-		return draw(ctx, p.frame(append([]node{first}, parts...)...))
+		return draw(ctx, p.layout(append([]node{first}, parts...)...))
 	}
 	var p renderedPage
 	if isUpdate(r) {

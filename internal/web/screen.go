@@ -17,14 +17,14 @@ import (
 type screen struct {
 	*site
 	view
-	moment
+	renderTime
 
 	// Reader and Webhooks are the site's, restricted to the groups of the reader's token.
 	Reader   Reader
 	Webhooks Webhooks
 
 	r      *http.Request
-	reader reader
+	reader viewer
 	sum    query.Summary
 	// tab is the one that the page is under, or "".
 	tab string
@@ -35,21 +35,21 @@ type screen struct {
 	heading node
 	search  *views.Search
 	// fixed is true for a page without live updates, on which the user types or copies text.
-	fixed      bool
-	isOverview bool
+	noLiveUpdates bool
+	isOverview    bool
 	// err is the first error of a read. If it is set, an error page is rendered instead.
 	err error
 }
 
 func (s *site) screen(r *http.Request, v view) *screen {
-	p := &screen{site: s, view: v, r: r, reader: s.readerOf(r)}
+	p := &screen{site: s, view: v, r: r, reader: s.viewerOf(r)}
 	p.Reader, p.Webhooks = s.sourcesFor(p.reader)
 	p.readCounts(v.group())
 	return p
 }
 
 func (p *screen) readCounts(group string) {
-	p.sum = p.Reader.Glance(group)
+	p.sum = p.Reader.BoundedSummary(group)
 	p.now = p.sum.Now
 }
 
@@ -68,7 +68,7 @@ func (p *screen) failed(err error) bool {
 }
 
 // about sets the title of a record's page, and the link back to its list.
-func (p *screen) about(title, list string, at view) {
+func (p *screen) setRecordTitle(title, list string, at view) {
 	p.title = title
 	p.crumb = views.Crumb(p.to(list, at))
 }
@@ -91,11 +91,11 @@ func (p *screen) choices(f views.Field, current string) []views.Link {
 }
 
 // frame wraps a page's content in the layout, with the navigation, the headline and the banners.
-func (p *screen) frame(parts ...node) node {
-	frozen := p.r.URL.Query().Get(paramRefresh) == "off" && !p.fixed
+func (p *screen) layout(parts ...node) node {
+	frozen := p.r.URL.Query().Get(paramRefresh) == "off" && !p.noLiveUpdates
 	told := result(p.r)
 	title := strings.TrimPrefix(p.title+" · coordsvc", " · ")
-	n := p.countTroubled()
+	n := p.countAlarmedInView()
 	tabs, pages := p.navigation()
 	page := views.Page{
 		Title: pick(n > 0, fmt.Sprintf("(%d) %s", n, title), title),
@@ -107,9 +107,9 @@ func (p *screen) frame(parts ...node) node {
 		Asset: p.assets.url,
 		Tabs:  tabs,
 		Pages: pages,
-		Zones: p.choices(field(paramTime, "", "", "UTC", "local", ""), p.get(paramTime)),
+		Zones: p.choices(selectField(paramTime, "", "", "UTC", "local", ""), p.get(paramTime)),
 		Themes: p.choices(
-			field(paramTheme, "", "system", "", "light", "", "dark", ""),
+			selectField(paramTheme, "", "system", "", "light", "", "dark", ""),
 			cmp.Or(theme(p.r), "system"),
 		),
 		Vitals:    p.vitals(),
@@ -121,7 +121,7 @@ func (p *screen) frame(parts ...node) node {
 		HasResult: told != nil,
 		Search:    p.search,
 	}
-	if p.fixed {
+	if p.noLiveUpdates {
 		return views.Layout(page, parts...)
 	}
 	if p.heading == nil {
@@ -130,8 +130,8 @@ func (p *screen) frame(parts ...node) node {
 	above := []node{p.heading, told}
 	if frozen {
 		page.Pause = new(p.to("Resume", p.view))
-		above = append(above, banner("frozen", views.ToneWarn, say("This page is frozen"),
-			say("It shows the state at {}. {}", p.clock(p.sum.Now), link(page.Pause.Href, "Resume"))))
+		above = append(above, banner("frozen", views.ToneWarn, textf("This page is frozen"),
+			textf("It shows the state at {}. {}", p.clock(p.sum.Now), link(page.Pause.Href, "Resume"))))
 	} else {
 		page.Pause = new(p.to("Freeze", p.set(paramRefresh, "off")))
 		page.Source = p.url(p.view)
@@ -141,9 +141,9 @@ func (p *screen) frame(parts ...node) node {
 
 func (p *screen) vitals() node {
 	l := p.sum.Leader
-	leader := say("leader {}", span("name", name(l.Identity)))
+	leader := textf("leader {}", span("name", name(l.Identity)))
 	if leader == nil {
-		leader = span("no-leader", mark(toneWarning, "no leader"))
+		leader = span("no-leader", coloured(toneWarning, "no leader"))
 	}
 	return block("vital", leader)
 }
@@ -157,7 +157,7 @@ func partsOf(parts []model.PartHealth) node {
 
 // groupSwitch opens the page of a group, or the list of all groups.
 func (p *screen) groupSwitch() node {
-	if p.fixed || p.sum.Groups == nil {
+	if p.noLiveUpdates || p.sum.Groups == nil {
 		return nil
 	}
 	f := p.groupField(paramGroup, "All groups", func(query.GroupSummary) string { return "" })
@@ -170,11 +170,11 @@ func (p *screen) groupField(name, none string, note func(query.GroupSummary) str
 	if len(p.sum.Groups) > query.MaxGroups {
 		return views.Field{Name: name, Label: "Group", Max: "255"}
 	}
-	options := pick(none != "" && !p.reader.bound(), []string{"", none}, nil)
+	options := pick(none != "" && !p.reader.isLimited(), []string{"", none}, nil)
 	for _, g := range p.sum.Groups {
 		options = append(options, g.Group, g.Group+note(g))
 	}
-	return field(name, "Group", options...)
+	return selectField(name, "Group", options...)
 }
 
 // groups returns the groups that the URL selects.
@@ -186,7 +186,7 @@ func (p *screen) groups() []query.GroupSummary {
 
 // inGroup renders a record's group, but only on a page that shows several groups.
 func (p *screen) inGroup(group string) node {
-	return when(!p.has(paramGroup) && len(p.sum.Groups) > 1, below(name(group)))
+	return when(!p.has(paramGroup) && len(p.sum.Groups) > 1, subline(name(group)))
 }
 
 func (p *screen) groupLink(group string) node { return p.linkTo(p.groupView(group), name(group)) }
@@ -219,9 +219,14 @@ func (p *screen) subscriptionLink(group, id string) node {
 const namesShown = 3
 
 func (p *screen) peerLinks(group string, ids []string, total int) node {
-	return few(ids, total, namesShown, func(id string) node { return p.peerLink(group, id) })
+	return firstFew(ids, total, namesShown, func(id string) node { return p.peerLink(group, id) })
 }
 
 func (p *screen) subscriptionLinks(group string, ids []string, limit int) node {
-	return few(ranges.First(ids, limit), len(ids), limit, func(id string) node { return p.subscriptionLink(group, id) })
+	return firstFew(
+		ranges.First(ids, limit),
+		len(ids),
+		limit,
+		func(id string) node { return p.subscriptionLink(group, id) },
+	)
 }

@@ -39,36 +39,38 @@ func sizeOf(parts []segment) (total float64) {
 
 // segmentsOf lists the parts from the left of a bar, or from the bottom of a chart. r is nil without a rollout.
 func segmentsOf(g state.Segments, r *query.RolloutRecord) []segment {
-	done := segment{kind: "running", count: int(g.New + g.Old), label: say(model.WordRunning)}
+	done := segment{kind: "running", count: int(g.New + g.Old), label: textf(model.WordRunning)}
 	var old segment
 	if r != nil {
-		done = segment{kind: "new", count: int(g.New), label: say("on {}", newVersion(r))}
-		old = segment{kind: "old", count: int(g.Old), label: say("on {}", oldVersions(r))}
+		done = segment{kind: "new", count: int(g.New), label: textf("on {}", newVersion(r))}
+		old = segment{kind: "old", count: int(g.Old), label: textf("on {}", oldVersions(r))}
 		done.fraction = float64(g.RoundedOff) / 100
 		old.fraction = -done.fraction
 	}
 	return []segment{
 		done,
-		{kind: "faulty", count: int(g.Faulty), label: say("stalled or " + model.WordCrashLoop), down: true},
-		{kind: "without", count: int(g.WithoutWorker), label: say(model.WordWithoutWorker), down: true},
-		{kind: "handing", count: int(g.HandingOver), label: say(model.WordHandingOver)},
+		{kind: "faulty", count: int(g.Faulty), label: textf("stalled or " + model.WordCrashLoop), down: true},
+		{kind: "without", count: int(g.WithoutWorker), label: textf(model.WordWithoutWorker), down: true},
+		{kind: "handing", count: int(g.HandingOver), label: textf(model.WordHandingOver)},
 		old,
 	}
 }
 
 func newVersion(r *query.RolloutRecord) node {
-	return pick(r.Unlabelled(), say("the new workers"), versionName(r.Version))
+	return pick(r.Unlabelled(), textf("the new workers"), versionName(r.Version))
 }
 
 func oldVersions(r *query.RolloutRecord) node {
-	return pick(len(r.From) == 0, say("the old workers"), few(r.From, len(r.From), 2, versionName))
+	return pick(len(r.From) == 0, textf("the old workers"), firstFew(r.From, len(r.From), 2, versionName))
 }
 
-func versionName(version string) node { return pick(version == "", say("no version"), name(version)) }
+func versionName(version string) node {
+	return pick(version == "", textf("no version"), name(version))
+}
 
 // rolloutName renders a rollout's name, such as "v1 → v2".
 func rolloutName(r *query.RolloutRecord) node {
-	return pick(r.Unlabelled(), say("The restart of the workers"), say("{} → {}", oldVersions(r), newVersion(r)))
+	return pick(r.Unlabelled(), textf("The restart of the workers"), textf("{} → {}", oldVersions(r), newVersion(r)))
 }
 
 func segmentBar(parts []segment) node {
@@ -102,5 +104,5 @@ func segmentLegend(parts []segment, paused int) node {
 				views.Swatch(s.kind), span("name", s.amount(parts)), s.label))
 		}
 	}
-	return block("legend", append(entries, when(paused > 0, dim(say("{} paused", paused))))...)
+	return block("legend", append(entries, when(paused > 0, dim(textf("{} paused", paused))))...)
 }

@@ -53,7 +53,7 @@ func (s *site) finishSignOn(w http.ResponseWriter, r *http.Request) {
 		s.failSignOn(w, r, next, err)
 		return
 	}
-	p, err := s.Login.Begin(w, r, id)
+	p, err := s.Login.BeginSession(w, r, id)
 	s.finishLogin(w, r, p, next, err)
 }
 

@@ -19,7 +19,7 @@ func silenceScope(one *state.Silence) string {
 		{"group", one.Group}, {"workers", one.InstanceID}, {"subscriptions", one.Subscription},
 	} {
 		if p.text != "" {
-			parts = append(parts, p.noun+" "+short(p.text))
+			parts = append(parts, p.noun+" "+shortName(p.text))
 		}
 	}
 	return strings.Join(parts, ", ")
@@ -29,9 +29,17 @@ func (p *screen) silences() node {
 	active := p.Webhooks.ActiveSilences()
 	return tableExcerpt(p, "silences", "Silences", silenceColumns(), listOf(active, len(active)),
 		func(s *state.Silence) views.Row {
-			return row(elementID("si", s.ID), span("name", name(silenceScope(s))), name(s.Reason), s.Silenced,
-				all(p.clock(s.Until), rowActions(p.action("End", "end-silence", paramSilence, s.ID), silenceScope(s))))
-		}).links(p.action("Silence deliveries", "silence")...).or("Nothing is silenced.")
+			return row(
+				elementID("si", s.ID),
+				span("name", name(silenceScope(s))),
+				name(s.Reason),
+				s.Silenced,
+				all(
+					p.clock(s.Until),
+					rowActions(p.actionLink("End", "end-silence", paramSilence, s.ID), silenceScope(s)),
+				),
+			)
+		}).links(p.actionLink("Silence deliveries", "silence")...).ifEmpty("Nothing is silenced.")
 }
 
 func silenceColumns() []views.Column {
@@ -46,18 +54,18 @@ func silenceColumns() []views.Column {
 const afterSilence = "When the silence ends, each silenced alarm or orphan that still lasts is sent once. Nothing else is."
 
 func (f *form) askSilence() (*confirmation, error) {
-	q := newConfirmation("Silence deliveries", say("Silence deliveries for maintenance?"))
+	q := newConfirmation("Silence deliveries", textf("Silence deliveries for maintenance?"))
 	q.needsToken = true
 	q.Effects = nodes("Choose a group, workers or subscriptions. To silence everything, enter * for workers.",
 		"No webhook is called about them. Orphans are still detected, shown and claimed.", afterSilence)
 	q.Fields = []views.Field{
 		f.groupField(paramIn, "Any group", func(g query.GroupSummary) string {
 			_, total := f.counts(g.Group)
-			return " · " + counted(total, "worker", "workers")
+			return " · " + countNoun(total, "worker", "workers")
 		}),
 		{Name: paramPeers, Label: "Workers", Hint: "A pattern of instance ids with * and ?; empty for any", Max: "255"},
 		{Name: paramSubs, Label: "Subscriptions", Hint: "A pattern; empty for any", Max: "512"},
-		field(
+		selectField(
 			paramFor,
 			"For",
 			"1h",
@@ -92,7 +100,7 @@ func (f *form) askSilence() (*confirmation, error) {
 
 func (f *form) askEndSilence() (*confirmation, error) {
 	s, err := f.Webhooks.Silence(f.values.Get(paramSilence))
-	q := newConfirmation("End the silence", say("End the silence for {}?", silenceScope(&s)), s.ID)
+	q := newConfirmation("End the silence", textf("End the silence for {}?", silenceScope(&s)), s.ID)
 	q.Facts = []views.Fact{
 		fact("Reason", name(s.Reason)),
 		fact("Until", f.clock(s.Until)),
@@ -100,7 +108,7 @@ func (f *form) askEndSilence() (*confirmation, error) {
 	}
 	q.Effects = nodes(afterSilence)
 	if !s.Active(f.Now()) {
-		q.already = "The silence has already ended"
+		q.noChangeMessage = "The silence has already ended"
 	}
 	q.do = func(ctx context.Context) (outcome, error) {
 		return successOutcome("The silence has ended"), f.Webhooks.EndSilence(ctx, s.ID)

@@ -104,7 +104,7 @@ func curve(values []float32) *views.Spark {
 	}
 }
 
-func drawing(s *views.Spark) node {
+func sparkNode(s *views.Spark) node {
 	if s == nil {
 		return nil
 	}

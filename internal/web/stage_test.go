@@ -62,7 +62,7 @@ func (s *stage) Usages(model.Team, int) []query.Usage {
 	}
 }
 
-func (s *stage) Glance(string) query.Summary { return s.Summary() }
+func (s *stage) BoundedSummary(string) query.Summary { return s.Summary() }
 
 func (s *stage) Peer(key model.PeerKey) (query.Peer, error) {
 	s.mu.Lock()

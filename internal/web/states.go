@@ -11,7 +11,7 @@ func levelStatus(l health.Level) views.Status {
 	keys := map[health.Level]string{
 		health.Fine: toneGood, health.Changing: "moving", health.Degraded: toneWarning, health.Down: toneAlarm,
 	}
-	return status(keys[l], capital(l.String()))
+	return status(keys[l], capitalise(l.String()))
 }
 
 // stateStatus is red if no worker runs the subscription, or if a person is needed.
@@ -29,52 +29,52 @@ func stateStatus(s *health.Status) views.Status {
 	case s.State == health.Failing, s.State == health.Resting, s.StopsLate:
 		key = toneAttention
 	}
-	return status(key, capital(s.Word()))
+	return status(key, capitalise(s.DisplayName()))
 }
 
 // state renders a subscription's badge, and for how long it has not been running.
-func (m moment) state(s *health.Status) node {
-	return all(views.Badge(stateStatus(s)), when(s.State != health.Served, below(say("for {}", m.age(s.Since)))))
+func (m renderTime) state(s *health.Status) node {
+	return all(views.Badge(stateStatus(s)), when(s.State != health.Served, subline(textf("for {}", m.age(s.Since)))))
 }
 
 // cause renders why a subscription does not run, with the worker and the times on a second line.
 func (p *screen) cause(x *query.Placement) node {
-	return all(name(x.Status.Cause), below(p.circumstances(x)))
+	return all(name(x.Status.Cause), subline(p.causeDetails(x)))
 }
 
 // circumstances names the worker and the times that belong to a subscription's cause.
-func (p *screen) circumstances(x *query.Placement) node {
+func (p *screen) causeDetails(x *query.Placement) node {
 	owner := p.peerLink(x.Group, x.Owner.ID)
-	nextTry := say("next try at {}", p.clock(x.NotBefore))
+	nextTry := textf("next try at {}", p.clock(x.NotBefore))
 	switch s := &x.Status; {
 	case s.StopsLate:
-		return say("{} was told {}", owner, p.ago(x.Since))
+		return textf("{} was told {}", owner, p.ago(x.Since))
 	case s.State == health.Paused:
-		return say("until {}", p.clock(x.Pause.Until))
+		return textf("until {}", p.clock(x.Pause.Until))
 	case s.State == health.Stalled && x.Lag != nil && x.Lag.BehindSeconds > 0:
-		return say("{} behind on {}", behindText(x.Lag.BehindSeconds), p.peerLink(x.Group, x.Lag.InstanceID))
+		return textf("{} behind on {}", behindText(x.Lag.BehindSeconds), p.peerLink(x.Group, x.Lag.InstanceID))
 	case s.State == health.Stalled, s.State == health.Conflict:
-		return say("on {}", p.peerLinks(x.Group, x.ServedBy, len(x.ServedBy)))
+		return textf("on {}", p.peerLinks(x.Group, x.ServedBy, len(x.ServedBy)))
 	case s.State == health.Served:
 		return nil
 	case s.Obstacle == "awaiting_return":
-		return join(" · ", nodes(say("it ran on {}", p.peerLink(x.Group, x.Last)), nextTry))
+		return join(" · ", nodes(textf("it ran on {}", p.peerLink(x.Group, x.Last)), nextTry))
 	case s.State == health.Failing, s.State == health.Resting, s.Obstacle == "failed":
-		trial := when(x.Phase == model.PhaseServing, say("now on trial on {}", owner))
+		trial := when(x.Phase == model.PhaseServing, textf("now on trial on {}", owner))
 		return join(" · ", nodes(p.lastBadRun(x), nextTry, trial))
 	}
-	return join(" · ", nodes(say("on {}", owner), nextTry))
+	return join(" · ", nodes(textf("on {}", owner), nextTry))
 }
 
 func (p *screen) lastBadRun(x *query.Placement) node {
 	for _, run := range p.Reader.Runs(model.SubscriptionKey{Group: x.Group, Subscription: x.Subscription}) {
 		if run.End.Bad() {
-			return join(" · ", nodes(say("last on {}", p.peerLink(x.Group, run.ID)), logsLink(&run)))
+			return join(" · ", nodes(textf("last on {}", p.peerLink(x.Group, run.ID)), logsLink(&run)))
 		}
 	}
-	return say("last on {}", p.peerLink(x.Group, x.FailedOn))
+	return textf("last on {}", p.peerLink(x.Group, x.FailedOn))
 }
 
 func logsLink(run *query.Run) node {
-	return when(isHTTPURL(run.LogsURL), views.Away(run.LogsURL, say("logs")))
+	return when(isHTTPURL(run.LogsURL), views.Away(run.LogsURL, textf("logs")))
 }

@@ -16,7 +16,7 @@ func (p *screen) stepOf(x *query.Placement) node {
 		return nil
 	}
 	const tooLate = "The next step is over a year away. If next_in got a time instead of a delay, fix that and restart."
-	return section("Step", when(s.Oversleeps(p.now), block("text", span("late", tooLate))), views.Facts(
+	return section("Step", when(s.IsDueImplausiblyLate(p.now), block("text", span("late", tooLate))), views.Facts(
 		fact("Every", periodOf(s)),
 		fact("Last success", p.lastSuccess(s)),
 		fact("Took", durationOf(s)),
@@ -51,32 +51,32 @@ func durationOf(s *state.Step) node {
 	return when(!s.SucceededAt.IsZero(), behindText(s.Took.Seconds()))
 }
 
-func (m moment) lastSuccess(s *state.Step) node {
+func (m renderTime) lastSuccess(s *state.Step) node {
 	if s.NotRunYet && s.Errors > 0 {
 		return dim("never")
 	}
 	return cmp.Or(m.ago(s.SucceededAt), dim(pick(s.NotRunYet, "not run yet", "not known")))
 }
 
-func (m moment) nextStep(x *query.Placement) node {
+func (m renderTime) nextStep(x *query.Placement) node {
 	switch {
 	case x.Pause != nil:
 		return dim("paused")
 	case x.Late > 0:
-		return span("late", say("late by {}", m.age(x.Step.LateFrom())))
+		return span("late", textf("late by {}", m.age(x.Step.LateFrom())))
 	case x.ExtraStep != 0:
-		return say("requested")
-	case x.Step.Oversleeps(m.now):
+		return textf("requested")
+	case x.Step.IsDueImplausiblyLate(m.now):
 		return span("late", x.Step.DueAt.Format(time.DateOnly))
 	case x.Step.DueAt.After(m.now):
 		return m.clock(x.Step.DueAt)
 	}
-	return say("now")
+	return textf("now")
 }
 
-func (m moment) lastError(s *state.Step) node {
+func (m renderTime) lastError(s *state.Step) node {
 	if s.Errors == 0 {
-		return dim(name(s.Error), say("({})", m.ago(s.ErrorAt)))
+		return dim(name(s.Error), textf("({})", m.ago(s.ErrorAt)))
 	}
-	return all(span("late", name(s.Error)), when(s.Errors > 1, dim(say("({} in a row)", s.Errors))))
+	return all(span("late", name(s.Error)), when(s.Errors > 1, dim(textf("({} in a row)", s.Errors))))
 }

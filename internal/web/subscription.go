@@ -37,12 +37,12 @@ func (p *screen) subscription() []node {
 	owner := ownerOf(&s)
 	detail := views.Detail(
 		"subscription",
-		all(name(p.id), below(p.groupLink(s.Group))),
+		all(name(p.id), subline(p.groupLink(s.Group))),
 		block(
 			"state",
 			views.Badge(st),
 			when(x.Pause != nil && s.Serving > 0, span("flag late", "paused, but still running")),
-			span("", when(s.Status.State != health.Served, say("for {}", p.age(s.Status.Since)))),
+			span("", when(s.Status.State != health.Served, textf("for {}", p.age(s.Status.Since)))),
 			span("", why),
 		),
 		views.Buttons(append(p.remediesOf(x), p.moveActions(x)...)),
@@ -69,9 +69,9 @@ func (p *screen) subscription() []node {
 	)
 	owners := tableExcerpt(p, "orphans", "Earlier owners", formerOwnerColumns(), former,
 		func(o *query.Orphan) views.Row {
-			return orphanLook(
+			return styleOrphanRow(
 				o,
-				row(elementID("o", o.ID), all(p.peerLink(o.Group, o.InstanceID), below(causeOf(o).Label)),
+				row(elementID("o", o.ID), all(p.peerLink(o.Group, o.InstanceID), subline(causeOf(o).Label)),
 					views.Badge(orphanStatus(o)), p.clock(o.OpenedAt), all(p.orphanOutcome(o), p.orphanActions(o))),
 			)
 		})
@@ -131,10 +131,10 @@ func (p *screen) lagOf(owner model.PeerKey) node {
 		block(
 			"state",
 			span("big", behindText(lag.BehindSeconds)),
-			span("", when(lag.HasPosition, say("at position {}", lag.Position))),
+			span("", when(lag.HasPosition, textf("at position {}", lag.Position))),
 			p.stalled(lag),
 		),
-		block("wide", drawing(curve(lag.Curve))),
+		block("wide", sparkNode(curve(lag.Curve))),
 	)
 }
 
@@ -154,9 +154,9 @@ func (p *screen) explanation(s *query.Subscription) node {
 			return all(step.What, when(!step.At.IsZero(), dim(p.clock(step.At))))
 		}))),
 		section("Workers", items("named", each(shown, func(c query.Candidate) node {
-			return all(p.peerLink(s.Group, c.ID), pick(c.Objection == "", say("would get it next"),
-				dim(c.Objection, when(!c.Until.IsZero(), say("until {}", p.clock(c.Until))))))
-		})), when(e.WorkerCount > len(shown), block("text dim", say("and {} more", e.WorkerCount-len(shown))))),
+			return all(p.peerLink(s.Group, c.ID), pick(c.Objection == "", textf("would get it next"),
+				dim(c.Objection, when(!c.Until.IsZero(), textf("until {}", p.clock(c.Until))))))
+		})), when(e.WorkerCount > len(shown), block("text dim", textf("and {} more", e.WorkerCount-len(shown))))),
 	)
 }
 
@@ -175,11 +175,11 @@ func (p *screen) successorCandidates(s *query.Subscription) node {
 	})), block("text dim", "These are healthy and lightly loaded. They have not offered to run it."))
 }
 
-func (m moment) pauseOf(x *query.Placement) node {
+func (m renderTime) pauseOf(x *query.Placement) node {
 	if x.Pause == nil {
 		return nil
 	}
-	return all(name(x.Pause.Reason), below(say("until {}", m.clock(x.Pause.Until))))
+	return all(name(x.Pause.Reason), subline(textf("until {}", m.clock(x.Pause.Until))))
 }
 
 func configOf(x *query.Placement) node {

@@ -31,7 +31,7 @@ func (p *screen) subscriptions() []node {
 			)
 		}))
 		list.Total = max(list.Total, len(list.Items))
-		parts = append(parts, p.worstTroubles(p.groups(), true), p.lagTable(nil))
+		parts = append(parts, p.worstProblems(p.groups(), true), p.lagTable(nil))
 	}
 	t := table(p, "subscriptions", "Subscriptions", subscriptionColumns(), list,
 		func(s *query.Subscription) views.Row {
@@ -41,7 +41,7 @@ func (p *screen) subscriptions() []node {
 			r.Urgent = r.Key != toneGood && r.Key != toneNeutral
 			return r
 		})
-	return append(parts, t.or(p.unmatched("No subscription matches.", "No worker reports a subscription.")))
+	return append(parts, t.ifEmpty(p.emptyListText("No subscription matches.", "No worker reports a subscription.")))
 }
 
 func subscriptionColumns() []views.Column {
@@ -88,7 +88,10 @@ func byUrgency(a, b query.Subscription) int {
 func (p *screen) whyNotServed(s *query.Subscription) node {
 	switch o := s.Orphan; {
 	case o != nil && (s.Placement == nil || !s.Placement.Placed):
-		return all(s.Status.Cause, below(say("left by {}", p.peerLink(o.Group, o.InstanceID)), "·", p.orphanOutcome(o)))
+		return all(
+			s.Status.Cause,
+			subline(textf("left by {}", p.peerLink(o.Group, o.InstanceID)), "·", p.orphanOutcome(o)),
+		)
 	case s.Placement != nil:
 		return p.cause(s.Placement)
 	}
@@ -97,7 +100,7 @@ func (p *screen) whyNotServed(s *query.Subscription) node {
 
 func (p *screen) servedBy(s *query.Subscription) node {
 	if x := s.Leaving; x != nil && s.Serving == 0 {
-		return all(p.peerLink(s.Group, x.InstanceID), below(p.drainTime(x)))
+		return all(p.peerLink(s.Group, x.InstanceID), subline(p.drainTime(x)))
 	}
 	return cmp.Or(p.peerLinks(s.Group, s.ServedBy, s.Serving), dim("none"))
 }

@@ -19,13 +19,13 @@ func (p *screen) system() []node {
 		replicaColumns(),
 		listOf(p.sum.Replicas, len(p.sum.Replicas)),
 		p.replicaRow,
-	).or(
+	).ifEmpty(
 		"No other replica is registered.",
 	)
-	leader.Title = cmp.Or(say("{} leads epoch {}", l.Identity, l.Epoch), say("No leader"))
+	leader.Title = cmp.Or(textf("{} leads epoch {}", l.Identity, l.Epoch), textf("No leader"))
 	leader.Count = ""
 	if l.IsLeader {
-		leader.links(p.action("Hand leadership over", "hand-over")...)
+		leader.links(p.actionLink("Hand leadership over", "hand-over")...)
 	}
 	parts := tableExcerpt(
 		p,
@@ -36,12 +36,12 @@ func (p *screen) system() []node {
 		func(h *model.PartHealth) views.Row {
 			return row(
 				"part-row-"+h.Name,
-				all(span("name", h.Name), below(h.Kind)),
+				all(span("name", h.Name), subline(h.Kind)),
 				views.Badge(
 					pick(h.Ready, status(toneGood, "Ready"), status(toneWarning, "Unavailable")),
 				),
 				all(name(cmp.Or(h.Reason, h.OverloadWarning(), h.Caution)),
-					when(h.Fill.Limit > 0, below(say("{}% full", h.Fill.Percent())))),
+					when(h.Fill.Limit > 0, subline(textf("{}% full", h.Fill.Percent())))),
 				p.age(h.Since),
 			)
 		},
@@ -85,14 +85,14 @@ func settingColumns() []views.Column {
 	}
 }
 
-func (m moment) replicaRow(r *model.ReplicaView) views.Row {
-	reasons := each(r.Parts, func(h model.PartHealth) node { return when(!h.Ready, below(name(h.Reason))) })
+func (m renderTime) replicaRow(r *model.ReplicaView) views.Row {
+	reasons := each(r.Parts, func(h model.PartHealth) node { return when(!h.Ready, subline(name(h.Reason))) })
 	return row(elementID("r", r.Identity),
 		all(span("name", name(r.Identity)), span("flag", when(r.Self, "answered")),
-			below(pick(isHTTPURL(r.URL), views.Away(r.URL, name(r.URL)), name(r.URL)))),
+			subline(pick(isHTTPURL(r.URL), views.Away(r.URL, name(r.URL)), name(r.URL)))),
 		views.Badge(pick(r.Leading, status(toneGood, "Leads"), status("follows", "Follows"))),
 		all(partsOf(r.Parts), join("", reasons)), span("ver", name(r.Version)),
-		all(say("last seen {}", m.ago(r.SeenAt)), below(say("started {}", m.clock(r.StartedAt)))))
+		all(textf("last seen {}", m.ago(r.SeenAt)), subline(textf("started {}", m.clock(r.StartedAt)))))
 }
 
 // isHTTPURL reports whether a URL is http or https. No other scheme may become a link.
@@ -105,7 +105,7 @@ func (f *form) askHandOver() (*confirmation, error) {
 	l := f.sum.Leader
 	q := newConfirmation(
 		"Hand over",
-		say("Hand leadership over from {}?", cmp.Or(l.Replica, f.Identity)),
+		textf("Hand leadership over from {}?", cmp.Or(l.Replica, f.Identity)),
 		l.Identity,
 		decimal(l.Epoch),
 	)

@@ -39,12 +39,12 @@ func durationText(d time.Duration) string {
 	case d < time.Minute:
 		return strconv.Itoa(int(math.Round(d.Seconds()))) + " s"
 	case d < time.Hour:
-		return two(d, time.Minute, "min", time.Second, "s")
+		return twoUnits(d, time.Minute, "min", time.Second, "s")
 	}
-	return two(d, time.Hour, "h", time.Minute, "min")
+	return twoUnits(d, time.Hour, "h", time.Minute, "min")
 }
 
-func two(d, big time.Duration, bigName string, small time.Duration, smallName string) string {
+func twoUnits(d, big time.Duration, bigName string, small time.Duration, smallName string) string {
 	t := strconv.FormatInt(int64(d/big), 10) + " " + bigName
 	if rest := d % big / small; rest > 0 {
 		t += " " + strconv.FormatInt(int64(rest), 10) + " " + smallName
@@ -52,7 +52,7 @@ func two(d, big time.Duration, bigName string, small time.Duration, smallName st
 	return t
 }
 
-func signed(d time.Duration) string {
+func signedDuration(d time.Duration) string {
 	if d <= -time.Millisecond {
 		return "−" + durationText(-d)
 	}
@@ -60,17 +60,17 @@ func signed(d time.Duration) string {
 }
 
 // capital capitalises the first letter. It is only for our own words, which are ASCII.
-func capital(s string) string { return strings.ToUpper(s[:min(1, len(s))]) + s[min(1, len(s)):] }
+func capitalise(s string) string { return strings.ToUpper(s[:min(1, len(s))]) + s[min(1, len(s)):] }
 
-func counted(n int, one, many string) string {
+func countNoun(n int, one, many string) string {
 	if n == 1 {
 		return "1 " + one
 	}
-	return grouped(n) + " " + many
+	return formatThousands(n) + " " + many
 }
 
 // some joins the first names and counts the rest.
-func some(names []string, limit int) string {
+func joinFirst(names []string, limit int) string {
 	if len(names) <= limit {
 		return strings.Join(names, ", ")
 	}
@@ -84,7 +84,7 @@ func elementID(prefix string, parts ...string) string {
 }
 
 // spaced writes a value of an enumeration as words.
-func spaced[S ~string](value S) string { return strings.ReplaceAll(string(value), "_", " ") }
+func enumWords[S ~string](value S) string { return strings.ReplaceAll(string(value), "_", " ") }
 
 func decimal(n uint64) string { return strconv.FormatUint(n, 10) }
 
@@ -96,7 +96,7 @@ func behindText(seconds float64) string {
 const isolate, popIsolate = "\u2068", "\u2069"
 
 // short truncates a name for use in a sentence.
-func short(name string) string {
+func shortName(name string) string {
 	const most = 60
 	if runes := []rune(name); len(runes) > most {
 		name = string(runes[:most-1]) + "…"
@@ -104,4 +104,4 @@ func short(name string) string {
 	return isolate + name + popIsolate
 }
 
-func grouped(n int) string { return spelling.Grouped(n) }
+func formatThousands(n int) string { return spelling.WithCommas(n) }

@@ -42,18 +42,18 @@ func TestLengths(t *testing.T) {
 	for _, test := range tests {
 		assert.Equal(t, test.want, durationText(test.d), test.d.String())
 	}
-	assert.Equal(t, "+0 ms", signed(-time.Microsecond))
-	assert.Equal(t, "+1 h", signed(time.Hour))
-	assert.Equal(t, "−2.5 s", signed(-2500*time.Millisecond))
+	assert.Equal(t, "+0 ms", signedDuration(-time.Microsecond))
+	assert.Equal(t, "+1 h", signedDuration(time.Hour))
+	assert.Equal(t, "−2.5 s", signedDuration(-2500*time.Millisecond))
 }
 
 func TestCounts(t *testing.T) {
 	for n, want := range map[int]string{0: "0", 999: "999", 1000: "1,000", 1234567: "1,234,567"} {
-		assert.Equal(t, want, grouped(n))
+		assert.Equal(t, want, formatThousands(n))
 	}
-	assert.Equal(t, "1 orphan", counted(1, "orphan", "orphans"))
-	assert.Equal(t, "0 orphans", counted(0, "orphan", "orphans"))
-	assert.Equal(t, "a, b and 2 more", some([]string{"a", "b", "c", "d"}, 2))
+	assert.Equal(t, "1 orphan", countNoun(1, "orphan", "orphans"))
+	assert.Equal(t, "0 orphans", countNoun(0, "orphan", "orphans"))
+	assert.Equal(t, "a, b and 2 more", joinFirst([]string{"a", "b", "c", "d"}, 2))
 }
 
 func TestClockShowsTheDateUnlessItIsTodays(t *testing.T) {

@@ -34,10 +34,10 @@ func (p *screen) timeline(title, group string, t *query.Timeline, total int) nod
 	tracks := tableExcerpt(p, "timeline", title, timelineColumns(), listOf(t.Tracks, len(t.Tracks)),
 		func(track *query.Track) views.Row {
 			return row(elementID("k", track.Subscription), p.subscriptionLink(group, track.Subscription),
-				all(views.DrawTrack(drawTrack(t, track, colours)), below(p.lastGap(track))), trackTotals(track))
+				all(views.DrawTrack(drawTrack(t, track, colours)), subline(p.lastGap(track))), trackTotals(track))
 		})
 	tracks.Form = p.periodForm()
-	tracks.links(p.to("events", p.beside("/events", paramFrom, p.get(paramFrom), paramTo, p.get(paramTo))))
+	tracks.links(p.to("events", p.inSameGroup("/events", paramFrom, p.get(paramFrom), paramTo, p.get(paramTo))))
 	tracks.Count = pick(p.has(paramTo), "", "last ") + durationText(t.To.Sub(t.From)) +
 		pick(len(t.Tracks) > 1, ", the longest down first", "")
 	var ticks []any
@@ -45,7 +45,7 @@ func (p *screen) timeline(title, group string, t *query.Timeline, total int) nod
 		ticks = append(ticks, p.clock(at))
 	}
 	tracks.Rows = append([]views.Row{row("axis", span("vh", "Time"), block("axis", ticks...), nil)}, tracks.Rows...)
-	return tracks.note(p.linkTo(p.beside("/subscriptions"),
+	return tracks.note(p.linkTo(p.inSameGroup("/subscriptions"),
 		plural(max(total-len(t.Tracks), 0), "1 more subscription", "{} more subscriptions")))
 }
 
@@ -58,7 +58,7 @@ func timelineColumns() []views.Column {
 }
 
 // palette is the number of colours that the style sheet has for workers.
-const palette = 6
+const paletteSize = 6
 
 // workerColours gives each worker of a timeline the colour of its id's hash, or the next one that is still free.
 func workerColours(t *query.Timeline) map[string]int {
@@ -70,14 +70,14 @@ func workerColours(t *query.Timeline) map[string]int {
 			}
 		}
 	}
-	var taken [palette]bool
+	var taken [paletteSize]bool
 	for n, id := range slices.Sorted(maps.Keys(colours)) {
-		if n%palette == 0 {
-			taken = [palette]bool{}
+		if n%paletteSize == 0 {
+			taken = [paletteSize]bool{}
 		}
-		c := int(crc32.ChecksumIEEE([]byte(id)) % palette)
+		c := int(crc32.ChecksumIEEE([]byte(id)) % paletteSize)
 		for taken[c] {
-			c = (c + 1) % palette
+			c = (c + 1) % paletteSize
 		}
 		taken[c] = true
 		colours[id] = c + 1
@@ -102,7 +102,7 @@ func drawTrack(t *query.Timeline, track *query.Track, colours map[string]int) (d
 		stretch := views.Stretch{
 			Kind: string(s.Kind), X: percentText(min(percent(s.From.Sub(t.From)), 100-width)),
 			Width: percentText(width),
-			Label: pick(width >= labelPercent, lastOf(label, labelLetters), ""),
+			Label: pick(width >= labelPercent, nameTail(label, labelLetters), ""),
 			Title: fmt.Sprintf("%s for %s", strings.TrimSpace(label+" "+versionOf(&s)), durationText(s.To.Sub(s.From))),
 		}
 		words = append(words, stretch.Title)
@@ -139,15 +139,15 @@ func trackTotals(track *query.Track) node {
 			owners[s.Run.ID] = true
 		}
 	}
-	down := pick(track.Down >= minGap, mark(toneAlarm, durationText(track.Down)), dim(durationText(track.Down)))
-	return join(" · ", nodes(down, dim(counted(len(owners), "owner", "owners"))))
+	down := pick(track.Down >= minGap, coloured(toneAlarm, durationText(track.Down)), dim(durationText(track.Down)))
+	return join(" · ", nodes(down, dim(countNoun(len(owners), "owner", "owners"))))
 }
 
 // runEnd says how a run ended, and where.
 func (p *screen) runEnd(run *state.Run) node {
-	where := all(podName(run.ID), when(run.Version != "", say("({})", run.Version)))
-	how := nodeOf(spaced(run.End) + pick(run.End == model.RunMoved, " from", " on"))
-	return cmp.Or(say("{} {}: {}", how, where, run.Detail), say("{} {}", how, where))
+	where := all(podName(run.ID), when(run.Version != "", textf("({})", run.Version)))
+	how := nodeOf(enumWords(run.End) + pick(run.End == model.RunMoved, " from", " on"))
+	return cmp.Or(textf("{} {}: {}", how, where, run.Detail), textf("{} {}", how, where))
 }
 
 // runs lists the runs of a subscription, the newest first.
@@ -155,9 +155,12 @@ func (p *screen) runs(key model.SubscriptionKey) node {
 	runs := p.Reader.Runs(key)
 	return when(len(runs) > 0, tableExcerpt(p, "runs", "Runs", runColumns(), listOf(runs, len(runs)),
 		func(run *query.Run) views.Row {
-			ended := all(mark(pick(run.End.Bad(), toneAttention, ""), spaced(run.End)), below(name(run.Detail)))
+			ended := all(
+				coloured(pick(run.End.Bad(), toneAttention, ""), enumWords(run.End)),
+				subline(name(run.Detail)),
+			)
 			id := elementID("run", decimal(run.Token), run.ID, run.Incarnation, run.GrantedAt.String())
-			return row(id, all(p.peerLink(run.Group, run.ID), below(name(run.Version))),
+			return row(id, all(p.peerLink(run.Group, run.ID), subline(name(run.Version))),
 				p.clock(run.GrantedAt), p.clock(run.EndedAt), cmp.Or(ended, dim("open")), logsLink(run))
 		}))
 }

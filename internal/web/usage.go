@@ -21,23 +21,23 @@ func (p *screen) usageTable() node {
 	list := listOf(p.Reader.Usages(model.Team{}, largestPerResource), sharesShown)
 	t := tableExcerpt(p, "shares", "Largest groups", layout, list, func(s *query.Usage) views.Row {
 		return row(elementID("sh", string(s.Resource), s.Group),
-			pick(s.Resource == model.ResourcePeers, "Workers", capital(string(s.Resource))),
+			pick(s.Resource == model.ResourcePeers, "Workers", capitalise(string(s.Resource))),
 			all(p.linkTo(p.groupView(s.Group), name(s.Group)),
-				below(mark(toneWarning, say("refused {}", p.ago(s.RefusedAt))))),
-			all(amountText(s.Resource, s.Amount), when(s.Quota > 0, below("quota", amountText(s.Resource, s.Quota)))),
+				subline(coloured(toneWarning, textf("refused {}", p.ago(s.RefusedAt))))),
+			all(amountText(s.Resource, s.Amount), when(s.Quota > 0, subline("quota", amountText(s.Resource, s.Quota)))),
 			fmt.Sprintf("%d%%", 100*s.Amount/s.Total))
 	})
 	t.Count = ""
-	return t.or("No group uses anything yet.").note(
+	return t.ifEmpty("No group uses anything yet.").note(
 		dim("When a resource is full, the group that has most of it is refused or trimmed. Memory is an estimate."))
 }
 
 func amountText(r model.Resource, amount int) string {
 	switch {
 	case r != model.ResourceMemory:
-		return grouped(amount)
+		return formatThousands(amount)
 	case amount < 1<<20:
-		return grouped(amount>>10) + " KiB"
+		return formatThousands(amount>>10) + " KiB"
 	}
-	return grouped(amount>>20) + " MiB"
+	return formatThousands(amount>>20) + " MiB"
 }

@@ -51,7 +51,7 @@ func parseView(route string, q url.Values) (view, error) {
 		v = v.set(name, q.Get(name))
 		if values := v.allowed(name); values != nil {
 			last := len(values) - 1
-			good := slices.Contains(values, q.Get(name)) || name == paramStatus && q.Get(name) == "unknown" // old links
+			good := slices.Contains(values, q.Get(name)) || name == paramStatus && q.Get(name) == "unknown"
 			check(name, good, strings.Join(values[:last], ", ")+" or "+values[last])
 		}
 	}
@@ -100,7 +100,7 @@ func (v view) at(route string, pairs ...string) view {
 }
 
 // beside returns the URL of another page of the same group.
-func (v view) beside(route string, pairs ...string) view {
+func (v view) inSameGroup(route string, pairs ...string) view {
 	return v.at(route, paramGroup, v.group()).set(pairs...)
 }
 

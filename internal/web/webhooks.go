@@ -24,31 +24,38 @@ func (p *screen) webhooks() []node {
 	t := table(p, "endpoints", "Webhooks", endpointColumns(), list,
 		func(w *webhook.Webhook) views.Row {
 			c := w.Counts
-			test := p.action("Send a test", "test", paramWebhook, w.ID, paramBack, p.endpointAt(w.ID).String())
-			edit := p.action("Edit", "edit-webhook", paramWebhook, w.ID)
+			test := p.actionLink("Send a test", "test", paramWebhook, w.ID, paramBack, p.endpointAt(w.ID).String())
+			edit := p.actionLink("Edit", "edit-webhook", paramWebhook, w.ID)
 			return row(
 				elementID("w", w.ID),
-				all(p.linkTo(p.endpointAt(w.ID), name(w.URL)), below(w.ID, w.Format, name(w.Description))),
+				all(p.linkTo(p.endpointAt(w.ID), name(w.URL)), subline(w.ID, w.Format, name(w.Description))),
 				p.endpointState(
 					w,
 				),
-				all(name(some(w.EventTypes, namesShown)), below(say("in {}", some(w.Groups, namesShown)))),
 				all(
-					pick(w.PingedAt.IsZero(), say("{} delivered", c.Delivered), say("last ping {}", p.ago(w.PingedAt))),
-					below(plural(c.Pending, "1 pending", "{} pending")),
+					name(joinFirst(w.EventTypes, namesShown)),
+					subline(textf("in {}", joinFirst(w.Groups, namesShown))),
+				),
+				all(
+					pick(
+						w.PingedAt.IsZero(),
+						textf("{} delivered", c.Delivered),
+						textf("last ping {}", p.ago(w.PingedAt)),
+					),
+					subline(plural(c.Pending, "1 pending", "{} pending")),
 					when(
 						w.Enabled,
-						below(p.nextAttempt(c.NextAttemptAt)),
+						subline(p.nextAttempt(c.NextAttemptAt)),
 					),
-					below(mark(toneWarning, plural(c.Dead, "1 dead", "{} dead"))),
-					below(mark(toneWarning, plural(c.Dropped, "1 dropped", "{} dropped"))),
+					subline(coloured(toneWarning, plural(c.Dead, "1 dead", "{} dead"))),
+					subline(coloured(toneWarning, plural(c.Dropped, "1 dropped", "{} dropped"))),
 					rowActions(slices.Concat(p.retryAllAction(w), edit, test), w.URL),
 				),
 			)
-		}).or(block("text", "No webhooks yet. One sends orphans to your program, or alarms to Slack, Teams or PagerDuty:"),
+		}).ifEmpty(block("text", "No webhooks yet. One sends orphans to your program, or alarms to Slack, Teams or PagerDuty:"),
 		views.Snippet("command", "coordsvc webhook add https://hooks.slack.com/services/… --format slack"))
-	t.Form = views.Buttons(p.action("Add a webhook", "add-webhook"))
-	if p.reader.bound() {
+	t.Form = views.Buttons(p.actionLink("Add a webhook", "add-webhook"))
+	if p.reader.isLimited() {
 		return []node{t.note(dim("These are your team's. The service's admin may have registered more."))}
 	}
 	return columns([]node{t},
@@ -66,17 +73,21 @@ func endpointColumns() []views.Column {
 
 func (v view) endpointAt(id string) view { return v.at("/webhooks/" + url.PathEscape(id)) }
 
-func (m moment) nextAttempt(at time.Time) node { return say("next attempt {}", m.clock(at)) }
+func (m renderTime) nextAttempt(at time.Time) node { return textf("next attempt {}", m.clock(at)) }
 
-func (m moment) endpointState(w *webhook.Webhook) node {
+func (m renderTime) endpointState(w *webhook.Webhook) node {
 	switch {
 	case !w.BrokenSince.IsZero():
-		return all(views.Badge(status(toneAlarm, "Broken")), below(name(w.DisabledReason)), below(m.ago(w.BrokenSince)))
+		return all(
+			views.Badge(status(toneAlarm, "Broken")),
+			subline(name(w.DisabledReason)),
+			subline(m.ago(w.BrokenSince)),
+		)
 	case !w.Enabled:
-		return all(views.Badge(status(toneNeutral, "Disabled")), below(name(w.DisabledReason)),
-			below(m.ago(w.DisabledAt)))
+		return all(views.Badge(status(toneNeutral, "Disabled")), subline(name(w.DisabledReason)),
+			subline(m.ago(w.DisabledAt)))
 	case !w.Counts.FailingSince.IsZero():
-		return all(views.Badge(status(toneWarning, "Failing")), below(say("for {}", m.age(w.Counts.FailingSince))))
+		return all(views.Badge(status(toneWarning, "Failing")), subline(textf("for {}", m.age(w.Counts.FailingSince))))
 	}
 	return views.Badge(status(toneGood, "Enabled"))
 }
@@ -85,7 +96,7 @@ func (m moment) endpointState(w *webhook.Webhook) node {
 func mayDisable(w *webhook.Webhook) bool { return w.Enabled || !w.BrokenSince.IsZero() }
 
 func (p *screen) retryAllAction(w *webhook.Webhook) []views.Link {
-	return pick(w.Enabled && w.Counts.Dead > 0, p.action("Retry all dead", "retry-all", paramWebhook, w.ID), nil)
+	return pick(w.Enabled && w.Counts.Dead > 0, p.actionLink("Retry all dead", "retry-all", paramWebhook, w.ID), nil)
 }
 
 // endpoint is the page of one endpoint with its deliveries.
@@ -99,8 +110,8 @@ func (p *screen) endpoint() []node {
 		webhook.DeliveriesRequest{Page: p.page(deliveriesPerPage), Status: p.get(paramState)},
 	)
 	p.failed(err)
-	p.about("Webhook", "All webhooks", p.at("/webhooks"))
-	on := func(label, action string) []views.Link { return p.action(label, action, paramWebhook, w.ID) }
+	p.setRecordTitle("Webhook", "All webhooks", p.at("/webhooks"))
+	on := func(label, action string) []views.Link { return p.actionLink(label, action, paramWebhook, w.ID) }
 	return []node{
 		views.Detail(
 			"endpoint",
@@ -121,9 +132,9 @@ func (p *screen) endpoint() []node {
 					"Dead",
 					w.Counts.Dead,
 				),
-				fact("Dropped", when(w.Counts.Dropped > 0, say("{}, because the queue was full", w.Counts.Dropped))),
+				fact("Dropped", when(w.Counts.Dropped > 0, textf("{}, because the queue was full", w.Counts.Dropped))),
 				fact("Calls at once", when(w.Concurrency > 0, w.Concurrency)),
-				fact("Reminders", when(w.RemindEvery > 0, say("every {}", durationText(w.RemindEvery)))),
+				fact("Reminders", when(w.RemindEvery > 0, textf("every {}", durationText(w.RemindEvery)))),
 				fact("Last ping", p.clock(w.PingedAt)),
 				fact("Registered", p.clock(w.CreatedAt)),
 				fact("Changed", p.clock(w.UpdatedAt)),
@@ -135,7 +146,7 @@ func (p *screen) endpoint() []node {
 		),
 		table(p, "deliveries", "Deliveries", deliveryColumns(), list, p.deliveryRow).
 			links(p.choices(p.control(paramState), p.get(paramState))...).
-			or(pick(p.has(paramState), "No delivery is in this state.", "Nothing was sent yet.")),
+			ifEmpty(pick(p.has(paramState), "No delivery is in this state.", "Nothing was sent yet.")),
 	}
 }
 
@@ -151,18 +162,18 @@ func deliveryColumns() []views.Column {
 func (p *screen) deliveryRow(d *state.Delivery) views.Row {
 	last := dim("none yet")
 	if n := len(d.Attempts); n > 0 {
-		last = all(attemptText(&d.Attempts[n-1]), below(plural(d.AttemptCount, "1 attempt", "{} attempts")))
+		last = all(attemptText(&d.Attempts[n-1]), subline(plural(d.AttemptCount, "1 attempt", "{} attempts")))
 	}
 	return row(
 		elementID("m", d.ID),
 		all(
 			p.linkTo(p.at("/webhooks/deliveries/"+url.PathEscape(d.ID)), d.EventType),
-			below(p.subjectOf(d)),
+			subline(p.subjectOf(d)),
 			span("flag", when(d.Test, "test")),
 		),
-		all(deliveryBadge(d), below(spaced(d.Dead))),
+		all(deliveryBadge(d), subline(enumWords(d.Dead))),
 		last,
-		all(p.ago(d.CreatedAt), when(d.Status() == state.DeliveryPending, below(p.nextAttempt(d.NextAttemptAt)))),
+		all(p.ago(d.CreatedAt), when(d.Status() == state.DeliveryPending, subline(p.nextAttempt(d.NextAttemptAt)))),
 	)
 }
 
@@ -187,7 +198,7 @@ func deliveryBadge(d *state.Delivery) node {
 
 func attemptText(a *state.Attempt) node {
 	good := a.Status >= 200 && a.Status < 300 && a.Error == ""
-	return mark(
+	return coloured(
 		pick(good, toneGood, toneWarning),
 		pick(a.Status == 0, name(a.Error), all(a.Status, http.StatusText(a.Status))),
 	)
@@ -200,7 +211,7 @@ func (p *screen) delivery() []node {
 	if p.failed(nameNotFound(cmp.Or(err, gone), "delivery")) {
 		return nil
 	}
-	p.about(string(d.EventType), "All deliveries of this webhook", p.endpointAt(w.ID))
+	p.setRecordTitle(string(d.EventType), "All deliveries of this webhook", p.endpointAt(w.ID))
 	var attempts []node
 	for _, a := range slices.Backward(d.Attempts) {
 		hint := strings.TrimLeft(strings.TrimPrefix(a.Error, "the receiver answered "+strconv.Itoa(a.Status)), ":;, ")
@@ -209,25 +220,25 @@ func (p *screen) delivery() []node {
 			all(
 				attemptText(&a),
 				dim(durationText(a.Duration)),
-				when(a.RetryAfter > 0, dim(say("asked to wait {}", durationText(a.RetryAfter)))),
+				when(a.RetryAfter > 0, dim(textf("asked to wait {}", durationText(a.RetryAfter)))),
 			),
 			when(a.Status != 0, block("late", name(hint))),
 			when(a.Response != "", views.Code(a.Response)),
 		)))
 	}
-	next := pick(w.Enabled, p.nextAttempt(d.NextAttemptAt), say("held: the webhook is disabled"))
+	next := pick(w.Enabled, p.nextAttempt(d.NextAttemptAt), textf("held: the webhook is disabled"))
 	return []node{
 		views.Detail(
 			"delivery",
-			all(d.EventType, below(say("to {}", w.URL))),
+			all(d.EventType, subline(textf("to {}", w.URL))),
 			block(
 				"state",
 				deliveryBadge(&d),
-				dim(spaced(d.Dead)),
+				dim(enumWords(d.Dead)),
 				when(d.Status() == state.DeliveryPending, span("", next)),
 				span("flag", when(d.Test, "test")),
 			),
-			views.Buttons(pick(w.Enabled || d.Test, p.action("Retry now", "retry", paramMessage, d.ID), nil)),
+			views.Buttons(pick(w.Enabled || d.Test, p.actionLink("Retry now", "retry", paramMessage, d.ID), nil)),
 			views.Facts(fact("Id", name(d.ID)), fact("Event", name(d.EventID)), fact("Created", p.clock(d.CreatedAt)),
 				fact("Finished", p.clock(d.FinishedAt))),
 			section("Attempts", cmp.Or(items("attempts", attempts), dim("None yet.")),

@@ -29,10 +29,10 @@ const (
 )
 
 // tileLook describes a state. A tile without a sign shows a count or a countdown.
-type tileLook struct{ kind, sign, word string }
+type tileStyle struct{ kind, sign, word string }
 
-func (s workerState) look() tileLook {
-	return [workerStates]tileLook{
+func (s workerState) style() tileStyle {
+	return [workerStates]tileStyle{
 		workerOverdue:   {"warned", "+", "overdue"},
 		workerDraining:  {"draining", "", "draining"},
 		workerFaulty:    {"warned", "!", "in trouble"},
@@ -44,8 +44,8 @@ func (s workerState) look() tileLook {
 	}[s]
 }
 
-func stateOfSeat(s *query.Seat, crashed map[string]bool) workerState {
-	faulty := func(q query.Square) bool {
+func stateOfWorker(s *query.WorkerTile, crashed map[string]bool) workerState {
+	faulty := func(q query.SubscriptionTile) bool {
 		return q.State == health.Failing || q.State == health.Stalled || q.State == health.Conflict
 	}
 	switch {
@@ -55,14 +55,14 @@ func stateOfSeat(s *query.Seat, crashed map[string]bool) workerState {
 		return workerDraining
 	case s.Status != model.StatusHealthy:
 		return workerStale
-	case slices.ContainsFunc(s.Squares, faulty), s.FailedHere != nil:
+	case slices.ContainsFunc(s.SubscriptionTiles, faulty), s.FailedHere != nil:
 		return workerFaulty
 	case crashed[s.ID]:
 		return workerRestarted
 	case s.Cordoned:
 		return workerCordoned
 	}
-	return pick(len(s.Squares) > 0, workerBusy, workerIdle)
+	return pick(len(s.SubscriptionTiles) > 0, workerBusy, workerIdle)
 }
 
 // workerTiles has a tile for each worker, by version.
@@ -72,8 +72,8 @@ func (p *screen) workerTiles(b *query.Board) node {
 		crashed[crash.ID] = true
 	}
 	parts := byVersion(b)
-	limit := pick(len(b.Seats) <= tilesShown, tilesShown, tilesShown/max(len(parts), 1)-4) // the link needs room too
-	sections := each(parts, func(seats []query.Seat) views.WorkerSection {
+	limit := pick(len(b.WorkerTiles) <= tilesShown, tilesShown, tilesShown/max(len(parts), 1)-4)
+	sections := each(parts, func(seats []query.WorkerTile) views.WorkerSection {
 		return p.tileSection(b, seats, crashed, limit)
 	})
 	if sections == nil {
@@ -85,15 +85,15 @@ func (p *screen) workerTiles(b *query.Board) node {
 // tileLegend explains the numbers and signs on a group's tiles.
 func tileLegend(b *query.Board, crashed map[string]bool) node {
 	var used [workerStates]bool
-	for i := range b.Seats {
-		used[stateOfSeat(&b.Seats[i], crashed)] = true
+	for i := range b.WorkerTiles {
+		used[stateOfWorker(&b.WorkerTiles[i], crashed)] = true
 	}
 	entries := []any{span("", "A number counts subscriptions.")}
 	if used[workerDraining] {
 		entries = append(entries, span("", "A time is what is left of a drain."))
 	}
 	for is, isUsed := range used {
-		if look := workerState(is).look(); isUsed && look.sign != "" {
+		if look := workerState(is).style(); isUsed && look.sign != "" {
 			entries = append(entries, span("", span("name", look.sign), look.word))
 		}
 	}
@@ -101,49 +101,52 @@ func tileLegend(b *query.Board, crashed map[string]bool) node {
 }
 
 func (p *screen) tileSection(
-	b *query.Board, seats []query.Seat, crashed map[string]bool, most int,
+	b *query.Board, seats []query.WorkerTile, crashed map[string]bool, most int,
 ) views.WorkerSection {
-	var byState [workerStates][]*query.Seat
+	var byState [workerStates][]*query.WorkerTile
 	for i := range seats {
-		is := stateOfSeat(&seats[i], crashed)
+		is := stateOfWorker(&seats[i], crashed)
 		byState[is] = append(byState[is], &seats[i])
 	}
-	slices.SortStableFunc(byState[workerDraining], func(x, y *query.Seat) int { return x.Deadline.Compare(y.Deadline) })
-	counts := nodes(counted(countActive(seats), "worker", "workers"))
-	shown := map[*query.Seat]bool{}
+	slices.SortStableFunc(
+		byState[workerDraining],
+		func(x, y *query.WorkerTile) int { return x.Deadline.Compare(y.Deadline) },
+	)
+	counts := nodes(countNoun(countActive(seats), "worker", "workers"))
+	shown := map[*query.WorkerTile]bool{}
 	for is, alike := range byState {
-		if word := workerState(is).look().word; word != "" && len(alike) > 0 {
+		if word := workerState(is).style().word; word != "" && len(alike) > 0 {
 			counts = append(counts, all(len(alike), word))
 		}
-		limit := pick(len(seats) > most && workerState(is) < workerBusy, most/2, most) // no state takes all tiles
+		limit := pick(len(seats) > most && workerState(is) < workerBusy, most/2, most)
 		for _, s := range alike[:min(len(alike), limit, most-len(shown))] {
 			shown[s] = true
 		}
 	}
 	version := seats[0].Version
 	alike := version != "" && version == seats[len(seats)-1].Version
-	list := p.beside("/peers", paramLabel, pick(alike, model.VersionLabel+"="+version, ""))
-	title := pick(alike, name(version), say(pick(seats[0].New, "New workers", "Workers")))
+	list := p.inSameGroup("/peers", paramLabel, pick(alike, model.VersionLabel+"="+version, ""))
+	title := pick(alike, name(version), textf(pick(seats[0].New, "New workers", "Workers")))
 	section := views.WorkerSection{
 		Title: all(p.linkTo(list, title), dim(join(", ", counts))),
 		More:  p.linkTo(list, plural(len(seats)-len(shown), "1 more", "{} more")),
 	}
 	for i := range seats { // by name, so that a tile keeps its place when its state changes
 		if s := &seats[i]; shown[s] {
-			section.Tiles = append(section.Tiles, p.workerTile(b, s, stateOfSeat(s, crashed)))
+			section.Tiles = append(section.Tiles, p.workerTile(b, s, stateOfWorker(s, crashed)))
 		}
 	}
 	return section
 }
 
-func (p *screen) workerTile(b *query.Board, s *query.Seat, is workerState) views.WorkerTile {
-	look := is.look()
+func (p *screen) workerTile(b *query.Board, s *query.WorkerTile, is workerState) views.WorkerTile {
+	look := is.style()
 	tile := views.WorkerTile{
 		ID: elementID("tile", s.ID), Kind: look.kind, Href: p.url(p.record("/peers", b.Group, s.ID)),
-		Face: cmp.Or(nodeOf(look.sign), nodeOf(len(s.Squares))),
+		Face: cmp.Or(nodeOf(look.sign), nodeOf(len(s.SubscriptionTiles))),
 		About: all(span("name", name(s.ID)),
 			join(", ", nodes(look.word,
-				when(is != workerStale, counted(len(s.Squares), "subscription", "subscriptions"))))),
+				when(is != workerStale, countNoun(len(s.SubscriptionTiles), "subscription", "subscriptions"))))),
 	}
 	switch {
 	case is == workerDraining:

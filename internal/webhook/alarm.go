@@ -27,10 +27,10 @@ const updateAfter = time.Minute
 
 // sameIncident is the time after a first page in which further failures count as the same outage. Workers that die
 // together time out one by one.
-const sameIncident = 30 * time.Second
+const sameIncidentWindow = 30 * time.Second
 
 // afterRestore lets the workers report before a message describes their group. A restore forgets them.
-const afterRestore = 15 * time.Second
+const restoreGrace = 15 * time.Second
 
 // alarmState is what a message about an alarm would say now.
 type alarmState struct {
@@ -39,16 +39,16 @@ type alarmState struct {
 	group  string
 	health health.Group
 	// trouble is zero if the alarm has ended.
-	trouble health.Trouble
+	problem health.Problem
 	// delivery is the waiting message.
 	delivery *state.Delivery
 	// told is the count in the last message about this alarm, or 0. The next two fields are also those of that message.
-	told        int
-	wasDegraded bool
-	firstToldAt time.Time
+	lastSentCount int
+	wasDegraded   bool
+	firstSentAt   time.Time
 	// view is the state that the message describes, and toldThrough the ledger entry of the last message, or 0.
-	view        *state.State
-	toldThrough uint64
+	view          *state.State
+	lastSentEntry uint64
 	// mayHaveArrived is true if an attempt of the waiting message may have arrived without an answer.
 	mayHaveArrived bool
 	// escalated is true while PagerDuty's second alert is open. mayHaveEscalated is true if that alert may be open
@@ -60,51 +60,53 @@ type alarmState struct {
 func alarmStateOf(v *state.State, d *state.Delivery, alarmKey state.AlarmKey, now time.Time) *alarmState {
 	a := &alarmState{Alarm: notify.AlarmOf(alarmKey.Alarm), group: alarmKey.Group, delivery: d, view: v, now: now}
 	a.health = health.OfGroup(v, now, alarmKey.Group)
-	a.trouble = health.OfAlarm(v, now, a.Alarm, alarmKey.Group)
+	a.problem = health.OfAlarm(v, now, a.Alarm, alarmKey.Group)
 	cutOff := d.CreatedAt.Before(v.Terms.BeganAt())
 	a.mayHaveArrived = cutOff || slices.ContainsFunc(d.Attempts, func(x state.Attempt) bool { return x.TimedOut })
-	last := v.Deliveries.About(d.WebhookID, alarmKey, state.DeliveryDelivered)
+	last := v.Deliveries.MessageAbout(d.WebhookID, alarmKey, state.DeliveryDelivered)
 	a.escalated = d.Escalated || last != nil && last.Escalated
 	a.mayHaveEscalated = last == nil && d.EventType == a.Ended || last != nil && last.Degraded && cutOff
 	// The end of an earlier alarm may not have been sent.
-	if last != nil && a.trouble.Since.Before(last.FinishedAt) {
-		a.told = last.Told
-		a.toldThrough = last.ToldThrough
-		a.firstToldAt = last.FirstToldAt
+	if last != nil && a.problem.Since.Before(last.FinishedAt) {
+		a.lastSentCount = last.Told
+		a.lastSentEntry = last.ToldThrough
+		a.firstSentAt = last.FirstToldAt
 		a.wasDegraded = last.Degraded
 	}
 	return a
 }
 
-func (a *alarmState) isUpdate() bool { return a != nil && a.trouble.Count > 0 && a.told > 0 }
+func (a *alarmState) isUpdate() bool { return a != nil && a.problem.Count > 0 && a.lastSentCount > 0 }
 
 // news returns a few of the subscriptions or workers that have joined the alarm since the last message. It is empty for
 // a first message.
-func (a *alarmState) news() []string {
-	if !a.isUpdate() || a.toldThrough == 0 {
+func (a *alarmState) newNames() []string {
+	if !a.isUpdate() || a.lastSentEntry == 0 {
 		return nil
 	}
-	return a.RaisedAfter(a.view, a.group, a.toldThrough, namesInMessage+1)
+	return a.RaisedAfter(a.view, a.group, a.lastSentEntry, namesInMessage+1)
 }
 
 // hasGrown reports whether the alarm has a new failure, even one that has only replaced a repaired one.
-func (a *alarmState) hasGrown() bool { return a.trouble.Count > a.told || len(a.news()) > 0 }
+func (a *alarmState) hasGrown() bool {
+	return a.problem.Count > a.lastSentCount || len(a.newNames()) > 0
+}
 
 // key returns an alarm's deduplication key, which is the same from its first message to its last.
 func (a *alarmState) key(w *state.Webhook) string {
 	return fmt.Sprintf("coordsvc/%s/%s/%x", w.ID, a.Raised, sha256.Sum256([]byte(a.group)))
 }
 
-func (a *alarmState) isDown() bool { return a.trouble.Count > 0 && a.health.Level == health.Down }
+func (a *alarmState) isDown() bool { return a.problem.Count > 0 && a.health.Level == health.Down }
 
 func (a *alarmState) hasGoneDown() bool {
-	return a.wasDegraded && a.isDown() && a.trouble.Count > a.told
+	return a.wasDegraded && a.isDown() && a.problem.Count > a.lastSentCount
 }
 
 func (a *alarmState) hasComeUp() bool { return a.escalated && !a.isDown() }
 
 func (a *alarmState) needsSecondIncident() bool {
-	return a.escalated && a.isDown() || a.hasGoneDown() && a.now.Sub(a.firstToldAt) >= sameIncident
+	return a.escalated && a.isDown() || a.hasGoneDown() && a.now.Sub(a.firstSentAt) >= sameIncidentWindow
 }
 
 // resolvesSecondIncident reports whether the message must resolve PagerDuty's second alert. It is also true if that
@@ -114,11 +116,11 @@ func (a *alarmState) resolvesSecondIncident() bool {
 }
 
 // fillIn records what a message has said, for the comparison with the next one.
-func (a *alarmState) fillIn(r *notify.AttemptResult, w *state.Webhook) {
-	r.Told = a.trouble.Count
+func (a *alarmState) recordSent(r *notify.AttemptResult, w *state.Webhook) {
+	r.Told = a.problem.Count
 	r.ToldThrough = a.view.Number
-	r.FirstToldAt = a.firstToldAt
-	if a.told == 0 {
+	r.FirstToldAt = a.firstSentAt
+	if a.lastSentCount == 0 {
 		r.FirstToldAt = a.now.UTC()
 	}
 	// If the rest of the group has only just stopped, its alarm is still to come.
@@ -129,7 +131,7 @@ func (a *alarmState) fillIn(r *notify.AttemptResult, w *state.Webhook) {
 // notBefore returns when the waiting message may be sent, whatever its schedule.
 func (a *alarmState) notBefore(v *state.State) (due time.Time) {
 	if v.Terms.FollowsRestore() {
-		due = v.Terms.BeganAt().Add(afterRestore)
+		due = v.Terms.BeganAt().Add(restoreGrace)
 	}
 	if d := a.delivery; (d.Reminder || d.CatchesUp) && v.Silences.Len() > 0 {
 		e, _ := notify.EventOf(d) // compose reports an error
@@ -138,24 +140,24 @@ func (a *alarmState) notBefore(v *state.State) (due time.Time) {
 	if !a.isUpdate() {
 		return due
 	}
-	if (a.trouble.Count < 2*a.told || a.trouble.NoticedSlowly) && !a.hasGoneDown() && !a.hasComeUp() {
+	if (a.problem.Count < 2*a.lastSentCount || a.problem.NoticedSlowly) && !a.hasGoneDown() && !a.hasComeUp() {
 		due = model.Later(due, a.delivery.CreatedAt.Add(updateAfter))
 	}
 	return model.Later(due, notify.SilencedUntil(v, &model.Event{Data: model.EventData{Group: a.group}}))
 }
 
 // isNeedless reports whether a message would tell its readers nothing, or something that they have not asked for.
-func (a *alarmState) isNeedless(w *state.Webhook) bool {
+func (a *alarmState) isRedundant(w *state.Webhook) bool {
 	d := a.delivery
-	open := a.trouble.Count
+	open := a.problem.Count
 	switch {
 	case w.Format == state.FormatPagerDuty: // a trigger would reopen an alert that a person has resolved
 		return open > 0 && !a.hasGrown() && !d.Manual && !a.resolvesSecondIncident()
 	case open > 0:
-		isSame := open == a.told && !a.hasGrown()
+		isSame := open == a.lastSentCount && !a.hasGrown()
 		return isSame && !d.Manual && (!d.Reminder || w.RemindEvery == 0) || !notify.Subscribes(w, a.Raised)
 	}
-	mayKnow := a.told > 0 || d.EventType == a.Raised && a.mayHaveArrived || d.Reminder ||
+	mayKnow := a.lastSentCount > 0 || d.EventType == a.Raised && a.mayHaveArrived || d.Reminder ||
 		!notify.Subscribes(w, a.Raised)
 	return !mayKnow || !notify.Subscribes(w, a.Ended)
 }
@@ -169,7 +171,7 @@ func (c *scheduler) notBefore(d *state.Delivery) time.Time {
 }
 
 // nextMessage returns the next message about an alarm that is due, or nil.
-func (c *scheduler) nextMessage() (next *turn) {
+func (c *scheduler) nextMessage() (next *sendStep) {
 	if c.w.Format == "" {
 		return nil
 	}
@@ -185,9 +187,9 @@ func (c *scheduler) nextMessage() (next *turn) {
 		switch a := alarmStateOf(c.v, d, d.AlarmKey, c.now); {
 		case c.waitFor(a.notBefore(c.v)):
 		case !a.isUpdate():
-			return &turn{Delivery: d}
+			return &sendStep{Delivery: d}
 		case next == nil:
-			next = &turn{Delivery: d}
+			next = &sendStep{Delivery: d}
 		}
 	}
 	return next

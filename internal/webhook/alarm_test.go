@@ -245,7 +245,7 @@ func TestPagerDuty_AGroupThatGoesDownPagesAgain(t *testing.T) {
 			assert.Equal(t, step.want, strings.Join(c.actions, " "))
 			c.actions = nil
 			c.mu.Unlock()
-			listed := c.c.View().Features.Lists("a second PagerDuty incident for a group that is down")
+			listed := c.c.View().Features.IsInUse("a second PagerDuty incident for a group that is down")
 			assert.Equal(t, step.want == "trigger/down", listed)
 		}
 	})
@@ -311,12 +311,12 @@ func TestFollowUp_RemindsUntilTheEndWhichASilenceOnlyDelays(t *testing.T) {
 func TestDue_AfterARestoreAMessageWaitsForTheWorkers(t *testing.T) {
 	t.Parallel()
 	now := time.Unix(1000, 0)
-	for restored, want := range map[bool]time.Duration{false: 0, true: afterRestore} {
+	for restored, want := range map[bool]time.Duration{false: 0, true: restoreGrace} {
 		records := map[string][]byte{}
-		require.NoError(t, state.AddGap(records, state.Gap{LastSkipped: 10}, restored))
+		require.NoError(t, state.AddGap(records, state.SkippedRange{LastSkipped: 10}, restored))
 		d := state.Draft{State: state.New()}
 		require.NoError(t, d.Load(records))
-		d.BeginTerm(state.Gap{LastSkipped: 20})
+		d.BeginTerm(state.SkippedRange{LastSkipped: 20})
 		d.Open(now)
 		d.RecordTerm()
 		a := alarmState{delivery: new(state.Delivery)}

@@ -23,7 +23,7 @@ func slack(_ *state.Webhook, m *message) []any {
 	link := object{"type": "mrkdwn", "text": "<" + escaped(m.link) + "|" + linkLabel + ">", "verbatim": true}
 	// Other chats that take Slack's webhooks show only the text, and find mentions in it.
 	const maxBytes = 2500
-	whole := cutText(defuse(escaped(strings.Join(m.lines, "\n"))), maxBytes) + "\n" + escaped(m.link)
+	whole := cutText(escapeMentions(escaped(strings.Join(m.lines, "\n"))), maxBytes) + "\n" + escaped(m.link)
 	return []any{object{
 		"text": whole, "mrkdwn": false, "unfurl_links": false, "unfurl_media": false,
 		"blocks": append(blocks, object{"type": "section", "text": link}),
@@ -34,7 +34,7 @@ func slack(_ *state.Webhook, m *message) []any {
 func teams(_ *state.Webhook, m *message) []any {
 	var body []object
 	for i, text := range m.lines {
-		run := object{"type": "TextRun", "text": strings.ReplaceAll(text, "{", "{\u200b")} // {{DATE()}} is a function
+		run := object{"type": "TextRun", "text": strings.ReplaceAll(text, "{", "{\u200b")}
 		if i == 0 {
 			run["weight"] = "bolder"
 		}

@@ -49,7 +49,7 @@ type client struct {
 }
 
 // verdict is what an attempt means for its delivery and endpoint.
-type verdict struct {
+type attemptOutcome struct {
 	outcome string
 	success bool
 	// gone is true if the receiver responded with 410.
@@ -58,14 +58,14 @@ type verdict struct {
 }
 
 // secrets returns the secrets that sign at a given time, the newest first.
-func secrets(w *state.Webhook, at time.Time) []string {
+func signingSecrets(w *state.Webhook, at time.Time) []string {
 	if w.OldSecret != "" && at.Before(w.OldSecretUntil) {
 		return []string{w.Secret, w.OldSecret}
 	}
 	return []string{w.Secret}
 }
 
-func newClient(o *Options, g guard) *client {
+func newClient(o *Options, g addressGuard) *client {
 	dialer := &net.Dialer{Timeout: o.Timeout, KeepAlive: 30 * time.Second, Control: g.control}
 	settings := o.TLS.Clone()
 	if settings == nil {
@@ -106,14 +106,14 @@ func (c *client) close() { c.http.CloseIdleConnections() }
 // send makes one attempt. It records a failure in the attempt, and returns only errInterrupted, if ctx was cancelled.
 func (c *client) send(
 	ctx context.Context, w *state.Webhook, d *state.Delivery, body []byte,
-) (state.Attempt, verdict, error) {
+) (state.Attempt, attemptOutcome, error) {
 	started := time.Now()
 	at := c.now()
 	ctx, span := c.beginAttempt(ctx, w.URL, d)
 	defer span.End()
 	response, v, err := c.exchange(ctx, w, d, body, at)
 	if errors.Is(context.Cause(ctx), errInterrupted) && response.Status == 0 {
-		return state.Attempt{}, verdict{outcome: OutcomeCut}, errInterrupted
+		return state.Attempt{}, attemptOutcome{outcome: OutcomeCut}, errInterrupted
 	}
 	response.At = at
 	response.Duration = time.Since(started)
@@ -126,8 +126,8 @@ func (c *client) send(
 
 func (c *client) exchange(
 	ctx context.Context, w *state.Webhook, d *state.Delivery, body []byte, at time.Time,
-) (state.Attempt, verdict, error) {
-	failed := verdict{outcome: OutcomeError}
+) (state.Attempt, attemptOutcome, error) {
+	failed := attemptOutcome{outcome: OutcomeError}
 	timeout := fmt.Errorf("no answer within %s", c.timeout)
 	ctx, cancel := context.WithTimeoutCause(ctx, c.timeout, timeout)
 	defer cancel()
@@ -138,9 +138,9 @@ func (c *client) exchange(
 	resp, err := c.http.Do(req)
 	if err != nil {
 		if errors.Is(ctx.Err(), context.DeadlineExceeded) {
-			c.http.CloseIdleConnections() // they may be dead too, and each would cost an attempt
+			c.http.CloseIdleConnections() // other idle connections may be dead too, and each would waste an attempt
 		}
-		return state.Attempt{}, verdict{outcome: failureOutcome(ctx, err)}, cause(ctx, err, timeout)
+		return state.Attempt{}, attemptOutcome{outcome: failureOutcome(ctx, err)}, explainTimeout(ctx, err, timeout)
 	}
 	defer resp.Body.Close()
 	timer := time.AfterFunc(bodyTimeout, cancel)
@@ -149,9 +149,9 @@ func (c *client) exchange(
 	v := c.classify(resp, at)
 	a.RetryAfter = v.retryAfter
 	if !v.success {
-		return a, v, fmt.Errorf("the receiver answered %d%s", resp.StatusCode, hint(resp.StatusCode))
+		return a, v, fmt.Errorf("the receiver answered %d%s", resp.StatusCode, statusHint(resp.StatusCode))
 	}
-	if w.Template != "" { // ntfy repeats the topic, which is a password of any length
+	if w.Template != "" { // ntfy echoes the topic name, which is a secret of arbitrary length
 		a.Response = ""
 	}
 	return a, v, nil
@@ -160,7 +160,7 @@ func (c *client) exchange(
 func (c *client) request(
 	ctx context.Context, w *state.Webhook, d *state.Delivery, body []byte, at time.Time,
 ) (*http.Request, error) {
-	signature, err := signAll(secrets(w, at), d.ID, at, body)
+	signature, err := signAll(signingSecrets(w, at), d.ID, at, body)
 	if err != nil {
 		return nil, fmt.Errorf("sign: %w", err)
 	}
@@ -184,19 +184,22 @@ func (c *client) request(
 	return req, nil
 }
 
-func (c *client) classify(resp *http.Response, at time.Time) verdict {
+func (c *client) classify(resp *http.Response, at time.Time) attemptOutcome {
 	switch code := resp.StatusCode; {
 	case code >= 200 && code < 300:
-		return verdict{outcome: OutcomeSuccess, success: true}
+		return attemptOutcome{outcome: OutcomeSuccess, success: true}
 	case code == http.StatusGone:
-		return verdict{outcome: OutcomeStatus, gone: true}
+		return attemptOutcome{outcome: OutcomeStatus, gone: true}
 	case code == http.StatusTooManyRequests || code >= http.StatusBadGateway && code <= http.StatusGatewayTimeout:
-		return verdict{outcome: OutcomeStatus, retryAfter: parseRetryAfter(resp.Header.Get("Retry-After"), at, c.limit)}
+		return attemptOutcome{
+			outcome:    OutcomeStatus,
+			retryAfter: parseRetryAfter(resp.Header.Get("Retry-After"), at, c.limit),
+		}
 	}
-	return verdict{outcome: OutcomeStatus}
+	return attemptOutcome{outcome: OutcomeStatus}
 }
 
-func hint(status int) string {
+func statusHint(status int) string {
 	if status >= 300 && status < 400 {
 		return "; redirects are not followed"
 	}
@@ -216,7 +219,7 @@ func failureOutcome(ctx context.Context, err error) string {
 }
 
 // cause replaces "context deadline exceeded" by a message that names the timeout.
-func cause(ctx context.Context, err, timeout error) error {
+func explainTimeout(ctx context.Context, err, timeout error) error {
 	if errors.Is(ctx.Err(), context.DeadlineExceeded) {
 		return timeout
 	}

@@ -14,7 +14,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-func sendOnce(t *testing.T, url string, adapt func(*Options)) (state.Attempt, verdict) {
+func sendOnce(t *testing.T, url string, adapt func(*Options)) (state.Attempt, attemptOutcome) {
 	t.Helper()
 	opts := Options{Timeout: testTimeout, DenyNetworks: nil}
 	if adapt != nil {
@@ -45,26 +45,28 @@ func TestAttempt_AnswersAreJudged(t *testing.T) {
 	for name, c := range map[string]struct {
 		script  func(int, http.ResponseWriter, *http.Request)
 		status  int
-		verdict verdict
+		verdict attemptOutcome
 		errText string
 	}{
-		"200": {response(200), 200, verdict{outcome: OutcomeSuccess, success: true}, ""},
-		"204": {response(204), 204, verdict{outcome: OutcomeSuccess, success: true}, ""},
-		"299": {response(299), 299, verdict{outcome: OutcomeSuccess, success: true}, ""},
-		"300": {response(300), 300, verdict{outcome: OutcomeStatus}, "redirects are not followed"},
-		"400": {response(400), 400, verdict{outcome: OutcomeStatus}, "answered 400"},
-		"410": {response(410), 410, verdict{outcome: OutcomeStatus, gone: true}, "answered 410"},
+		"200": {response(200), 200, attemptOutcome{outcome: OutcomeSuccess, success: true}, ""},
+		"204": {response(204), 204, attemptOutcome{outcome: OutcomeSuccess, success: true}, ""},
+		"299": {response(299), 299, attemptOutcome{outcome: OutcomeSuccess, success: true}, ""},
+		"300": {response(300), 300, attemptOutcome{outcome: OutcomeStatus}, "redirects are not followed"},
+		"400": {response(400), 400, attemptOutcome{outcome: OutcomeStatus}, "answered 400"},
+		"410": {response(410), 410, attemptOutcome{outcome: OutcomeStatus, gone: true}, "answered 410"},
 		"429, seconds": {
-			response(429, "Retry-After", "7"), 429, verdict{outcome: OutcomeStatus, retryAfter: 7 * time.Second}, "429",
+			response(429, "Retry-After", "7"), 429, attemptOutcome{outcome: OutcomeStatus, retryAfter: 7 * time.Second}, "429",
 		},
 		"503, beyond the cap": {
-			response(503, "Retry-After", "86400"), 503, verdict{outcome: OutcomeStatus, retryAfter: time.Hour}, "503",
+			response(503, "Retry-After", "86400"), 503, attemptOutcome{outcome: OutcomeStatus, retryAfter: time.Hour}, "503",
 		},
 		"504 with Retry-After": {
-			response(504, "Retry-After", "7"), 504, verdict{outcome: OutcomeStatus, retryAfter: 7 * time.Second}, "504",
+			response(504, "Retry-After", "7"), 504, attemptOutcome{outcome: OutcomeStatus, retryAfter: 7 * time.Second}, "504",
 		},
-		"500 has no Retry-After":  {response(500, "Retry-After", "7"), 500, verdict{outcome: OutcomeStatus}, "500"},
-		"503 without Retry-After": {response(503), 503, verdict{outcome: OutcomeStatus}, "503"},
+		"500 has no Retry-After": {
+			response(500, "Retry-After", "7"), 500, attemptOutcome{outcome: OutcomeStatus}, "500",
+		},
+		"503 without Retry-After": {response(503), 503, attemptOutcome{outcome: OutcomeStatus}, "503"},
 	} {
 		rc := newReceiver(t, c.script)
 		a, v := sendOnce(t, rc.URL, nil)

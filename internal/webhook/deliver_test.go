@@ -286,9 +286,9 @@ func TestSecrets_RotatedSecretExpiresOnTime(t *testing.T) {
 	t.Parallel()
 	until := time.Date(2026, 12, 1, 12, 0, 0, 0, time.UTC)
 	w := &state.Webhook{Secret: "new", OldSecret: "old", OldSecretUntil: until}
-	assert.Equal(t, []string{"new", "old"}, secrets(w, until.Add(-1)))
-	assert.Equal(t, []string{"new"}, secrets(w, until))
-	assert.Equal(t, []string{"new"}, secrets(w, until.Add(1)))
+	assert.Equal(t, []string{"new", "old"}, signingSecrets(w, until.Add(-1)))
+	assert.Equal(t, []string{"new"}, signingSecrets(w, until))
+	assert.Equal(t, []string{"new"}, signingSecrets(w, until.Add(1)))
 }
 
 func TestRun_DisabledEndpointHoldsItsQueue(t *testing.T) {

@@ -48,7 +48,7 @@ func sentSecrets(w *state.Webhook) []string {
 		decoded, _ := url.QueryUnescape(value)
 		all = append(all, value, decoded)
 	}
-	const longestWord = 15 // a service's path also has words such as "workflows"
+	const longestWord = 15 // ignores ordinary words in a URL's path, such as "workflows"
 	for segment := range strings.SplitSeq(u.Path, "/") {
 		if w.Format != "" && len(segment) > longestWord {
 			all = append(all, segment)

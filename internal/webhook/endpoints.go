@@ -16,7 +16,7 @@ import (
 const (
 	defaultEventTypes = "orphan.*"
 	// peoplesEventTypes is the default of a webhook with a format.
-	peoplesEventTypes = state.AllAlarms
+	defaultMessageEventTypes = state.AllAlarms
 	// redacted replaces a header's value in responses. If a client sends it back, the stored value stays.
 	redacted = "[redacted]"
 )
@@ -34,13 +34,13 @@ type Ledger interface {
 
 // Webhooks manages the registered webhooks, and delivers their events while this replica is the leader.
 type Webhooks struct {
-	addresses
+	urlChecker
 
-	opts   Options
-	ledger Ledger
-	log    *slog.Logger
-	client *client
-	dues   *dueIndex
+	opts    Options
+	ledger  Ledger
+	log     *slog.Logger
+	client  *client
+	pending *pendingIndex
 	// probes is true with the default schedule. A user's own schedule says when a failing endpoint is called.
 	probes bool
 	// team has the groups that the caller may see. For sets it.
@@ -52,14 +52,14 @@ func New(l Ledger, opts Options) *Webhooks {
 	opts = opts.withDefaults()
 	g := newGuard(opts.AllowNetworks, opts.DenyNetworks)
 	return &Webhooks{
-		addresses: addresses{g, opts.Resolver}, opts: opts, ledger: l, log: opts.Logger.With("component", "webhook"),
-		client: newClient(&opts, g), dues: new(dueIndex),
+		urlChecker: urlChecker{g, opts.Resolver}, opts: opts, ledger: l, log: opts.Logger.With("component", "webhook"),
+		client: newClient(&opts, g), pending: new(pendingIndex),
 		probes: slices.Equal(opts.RetrySchedule, DefaultRetrySchedule()),
 	}
 }
 
 // Sending returns the settings that the rules need for deliveries.
-func (o Options) Sending() notify.Settings {
+func (o Options) NotifySettings() notify.Settings {
 	o = o.withDefaults()
 	return notify.Settings{
 		Schedule: o.RetrySchedule, DisableAfter: o.DisableAfter, Queue: o.QueueLimit, Log: o.LogLimit,
@@ -68,7 +68,7 @@ func (o Options) Sending() notify.Settings {
 
 // Create registers an endpoint.
 func (e *Webhooks) Create(ctx context.Context, req Registration) (Webhook, error) {
-	var f fields
+	var f fieldErrors
 	e.checkURL(ctx, req.URL, &f)
 	now := e.opts.Now().UTC()
 	w := &state.Webhook{
@@ -94,7 +94,7 @@ func (e *Webhooks) Create(ctx context.Context, req Registration) (Webhook, error
 	if w.Format == state.FormatPing && req.EventTypes == nil {
 		w.EventTypes = nil
 	} else if w.Format != "" && req.EventTypes == nil {
-		w.EventTypes = []string{peoplesEventTypes}
+		w.EventTypes = []string{defaultMessageEventTypes}
 	}
 	checkFormat(w, &f)
 	checkDescription(req.Description, &f)
@@ -102,7 +102,7 @@ func (e *Webhooks) Create(ctx context.Context, req Registration) (Webhook, error
 		w.DisabledReason = state.DisabledByRequest
 		w.DisabledAt = now
 	}
-	if err := cmp.Or(f.err(), e.bind(w)); err != nil {
+	if err := cmp.Or(f.err(), e.assignToTeam(w)); err != nil {
 		return Webhook{}, err
 	}
 	err := e.ledger.Change(ctx, func(d *state.Draft) error { return e.put(d, w) })
@@ -137,7 +137,7 @@ func (e *Webhooks) Failing() (n int) {
 // List pages through the endpoints in order of registration.
 func (e *Webhooks) List(page model.Page) (model.List[Webhook], error) {
 	var list model.List[Webhook]
-	limit, after, err := page.Read("webhooks")
+	limit, after, err := page.Parse("webhooks")
 	if err != nil {
 		return list, err
 	}
@@ -178,7 +178,7 @@ func (e *Webhooks) change(
 		return e.put(d, changed)
 	})
 	if err != nil {
-		return nil, err // the ledger's writer may still be writing to changed
+		return nil, err // do not return changed, because the ledger's writer may still be modifying it
 	}
 	return changed, nil
 }
@@ -189,7 +189,7 @@ func (e *Webhooks) Patch(ctx context.Context, id string, req Patch) (Webhook, er
 	if err != nil {
 		return Webhook{}, err
 	}
-	var f fields
+	var f fieldErrors
 	if changesURL(known, &req) {
 		// Check the URL before the change, because the ledger's writer must not wait for a DNS lookup.
 		e.checkURL(ctx, *req.URL, &f)
@@ -199,7 +199,7 @@ func (e *Webhooks) Patch(ctx context.Context, id string, req Patch) (Webhook, er
 		patch(w, &req, now, &f)
 		patchSending(w, &req)
 		checkFormat(w, &f)
-		return cmp.Or(f.err(), e.bind(w))
+		return cmp.Or(f.err(), e.assignToTeam(w))
 	})
 	if err != nil {
 		return Webhook{}, err
@@ -207,15 +207,15 @@ func (e *Webhooks) Patch(ctx context.Context, id string, req Patch) (Webhook, er
 	return e.view(w), nil
 }
 
-func patch(w *state.Webhook, req *Patch, now time.Time, f *fields) {
+func patch(w *state.Webhook, req *Patch, now time.Time, f *fieldErrors) {
 	if changesURL(w, req) {
 		w.URL = *req.URL
-		w.PausedUntil = time.Time{} // the pause was the old receiver's Retry-After
+		w.PausedUntil = time.Time{} // the pause came from the old receiver's Retry-After
 	}
 	if req.EventTypes != nil {
 		w.EventTypes = checkEventTypes(*req.EventTypes, f)
 	}
-	if req.Format != nil && state.Format(*req.Format) != w.Format { // without its format, the URL would be shown
+	if req.Format != nil && state.Format(*req.Format) != w.Format {
 		f.add("/format", "cannot be changed; register another webhook")
 	}
 	if req.RoutingKey != nil {
@@ -246,7 +246,7 @@ func patch(w *state.Webhook, req *Patch, now time.Time, f *fields) {
 		w.FailingSince = time.Time{}
 		w.LastFailureAt = time.Time{}
 		w.AlarmWaitsSince = time.Time{}
-	case w.InUse(): // also if the service has disabled it, because a person may not want it back
+	case w.InUse(): // this also applies to a webhook that the service has disabled
 		w.Enabled = false
 		w.DisabledReason = state.DisabledByRequest
 		w.DisabledAt = now
@@ -274,7 +274,7 @@ func (e *Webhooks) Delete(ctx context.Context, id string) error {
 
 // RotateSecret replaces an endpoint's secret.
 func (e *Webhooks) RotateSecret(ctx context.Context, id string, req RotateSecret) (Webhook, error) {
-	var f fields
+	var f fieldErrors
 	secret := checkSecret(req.Secret, &f)
 	overlap := e.opts.SecretOverlap
 	if req.Overlap != nil {

@@ -20,11 +20,11 @@ type Format struct {
 	// pause follows each call, so that the webhook keeps to its service's rate limit.
 	pause time.Duration
 	// reminds is false if the receiver has its own reminders, or gets no alarms.
-	reminds bool
+	sendsReminders bool
 	// encode returns the bodies of one message. A nil body is a GET.
 	encode func(*state.Webhook, *message) []any
 	// check may be nil.
-	check func(*state.Webhook, *fields)
+	check func(*state.Webhook, *fieldErrors)
 }
 
 // Formats returns all formats.
@@ -58,7 +58,7 @@ func formatOf(name state.Format) Format {
 }
 
 // composed has the request bodies of one attempt, in order.
-type composed struct {
+type composedMessage struct {
 	bodies [][]byte
 	// alarm is nil unless the message is about one.
 	alarm *alarmState
@@ -66,21 +66,21 @@ type composed struct {
 }
 
 // compose returns the event itself, unless the webhook has a format.
-func compose(v *state.State, w *state.Webhook, d *state.Delivery, dashboard string, now time.Time) (c composed) {
+func compose(v *state.State, w *state.Webhook, d *state.Delivery, dashboard string, now time.Time) (c composedMessage) {
 	if w.Format == "" {
-		return composed{bodies: [][]byte{d.Event}}
+		return composedMessage{bodies: [][]byte{d.Event}}
 	}
 	e, err := notify.EventOf(d)
 	if err != nil {
-		return composed{err: fmt.Errorf("read the event: %w", err)}
+		return composedMessage{err: fmt.Errorf("read the event: %w", err)}
 	}
 	encode := formatOf(w.Format).encode
 	if encode == nil {
-		return composed{err: fmt.Errorf("this version cannot send the format %q", w.Format)}
+		return composedMessage{err: fmt.Errorf("this version cannot send the format %q", w.Format)}
 	}
 	if alarmKey := notify.AlarmKeyOf(w, e.Type, e.Data.Group); !alarmKey.IsZero() {
 		c.alarm = alarmStateOf(v, d, alarmKey, now)
-		if c.alarm.isNeedless(w) {
+		if c.alarm.isRedundant(w) {
 			return c
 		}
 	}
@@ -111,7 +111,7 @@ const MaxConcurrency = 64
 const minReminder, maxReminder = time.Minute, 7 * 24 * time.Hour
 
 // checkFormat checks the fields that depend on a webhook's format.
-func checkFormat(w *state.Webhook, f *fields) {
+func checkFormat(w *state.Webhook, f *fieldErrors) {
 	format := formatOf(w.Format)
 	switch {
 	case format.Name != w.Format:
@@ -120,7 +120,7 @@ func checkFormat(w *state.Webhook, f *fields) {
 		f.add("/routing_key", `needs "format": "pagerduty"`)
 	case w.Template != "" && w.Format != state.FormatTemplate:
 		f.add("/template", `needs "format": "template"`)
-	case w.RemindEvery != 0 && !format.reminds:
+	case w.RemindEvery != 0 && !format.sendsReminders:
 		f.add("/remind_every_seconds", "is only for a chat or a template")
 	case w.RemindEvery != 0 && (w.RemindEvery < minReminder || w.RemindEvery > maxReminder):
 		f.add("/remind_every_seconds", "must be between a minute and a week, or 0 for no reminders")

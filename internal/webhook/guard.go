@@ -16,7 +16,7 @@ func (e *refusedError) Error() string {
 }
 
 // guard decides which IP addresses a webhook may call. It allows private and loopback addresses by default.
-type guard struct{ allow, deny []netip.Prefix }
+type addressGuard struct{ allow, deny []netip.Prefix }
 
 // builtinDenied returns the networks that are never legitimate receivers. Most clouds' metadata services are
 // link-local, and the others are listed one by one.
@@ -37,12 +37,12 @@ func builtinDenied() []netip.Prefix {
 	}
 }
 
-func newGuard(allow, deny []netip.Prefix) guard {
-	return guard{allow: allow, deny: append(builtinDenied(), deny...)}
+func newGuard(allow, deny []netip.Prefix) addressGuard {
+	return addressGuard{allow: allow, deny: append(builtinDenied(), deny...)}
 }
 
 // check refuses an address if it, or an IPv4 address that it wraps, is denied and not allowed.
-func (g guard) check(addr netip.Addr) error {
+func (g addressGuard) check(addr netip.Addr) error {
 	for _, form := range embeddedAddresses(addr) {
 		if contains(g.deny, form) && !contains(g.allow, form) {
 			return &refusedError{addr.Unmap()}
@@ -52,7 +52,7 @@ func (g guard) check(addr netip.Addr) error {
 }
 
 // control is the dialler's hook: it sees the address after DNS, right before connecting to it.
-func (g guard) control(network, address string, _ syscall.RawConn) error {
+func (g addressGuard) control(network, address string, _ syscall.RawConn) error {
 	host, _, err := net.SplitHostPort(address)
 	if err != nil {
 		return fmt.Errorf("check address %s/%s: %w", network, address, err)

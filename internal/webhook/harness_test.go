@@ -111,7 +111,7 @@ func (r *rig) start() {
 	config.Default.HeartbeatTimeout = cmp.Or(r.timeout, config.Default.HeartbeatTimeout)
 	r.c = coordinator.New(coordinator.Options{
 		Store: store, Elector: r.elector,
-		Rules:  rules.Rules{Config: config, Sending: r.opts.Sending()},
+		Rules:  rules.Rules{Config: config, Sending: r.opts.NotifySettings()},
 		Limits: model.DefaultLimits(), Now: r.opts.Now, Logger: r.opts.Logger, StoreTimeout: time.Minute,
 	})
 	r.w = New(r.c, r.opts)

@@ -14,7 +14,7 @@ import (
 
 // dueIndex maps the ids of unattempted deliveries to the places of their events. It is kept outside the writer, because
 // hashing there halves the rate of registrations with 100 endpoints. It may have deliveries that were attempted since.
-type dueIndex struct {
+type pendingIndex struct {
 	sync.Mutex
 
 	places         map[string]string
@@ -22,8 +22,8 @@ type dueIndex struct {
 }
 
 // indexDues updates the index to the newest state, and looks a delivery's id up in it.
-func (e *Webhooks) indexDues(id string) (s *state.State, place string) {
-	x := e.dues
+func (e *Webhooks) lookUpPending(id string) (s *state.State, place string) {
+	x := e.pending
 	x.Lock()
 	defer x.Unlock()
 	fence, _ := e.opts.Elector.Fence()
@@ -46,7 +46,7 @@ func (e *Webhooks) indexDues(id string) (s *state.State, place string) {
 }
 
 func (e *Webhooks) findDelivery(id string) (*state.Delivery, error) {
-	s, place := e.indexDues(id)
+	s, place := e.lookUpPending(id)
 	if d := s.Deliveries.Get(id); d != nil {
 		return d, nil
 	}
@@ -61,7 +61,7 @@ func (e *Webhooks) findDelivery(id string) (*state.Delivery, error) {
 // Delivery reads one delivery.
 func (e *Webhooks) Delivery(id string) (state.Delivery, error) {
 	d, err := e.findDelivery(id)
-	if err == nil && e.team.Bound() {
+	if err == nil && e.team.Restricted() {
 		_, err = e.find(e.ledger.View(), d.WebhookID)
 	}
 	if err != nil {
@@ -78,12 +78,12 @@ func (e *Webhooks) Deliveries(
 	id string, req DeliveriesRequest,
 ) (model.List[state.Delivery], error) {
 	var list model.List[state.Delivery]
-	limit, after, err := req.Read("deliveries")
+	limit, after, err := req.Parse("deliveries")
 	if err != nil {
 		return list, err
 	}
 	if !slices.Contains([]string{"", state.DeliveryPending, state.DeliveryDelivered, state.DeliveryDead}, req.Status) {
-		f := fields{{Pointer: "/status", Detail: "must be pending, delivered or dead"}}
+		f := fieldErrors{{Pointer: "/status", Detail: "must be pending, delivered or dead"}}
 		return list, f.err()
 	}
 	s := e.ledger.View()
@@ -119,7 +119,7 @@ func loggedDeliveries(
 				}
 			}
 		}
-		for place, d := range s.Deliveries.Newest(webhook, strings.Fields(status)...).Ranked(rest).From(after) {
+		for place, d := range s.Deliveries.Newest(webhook, strings.Fields(status)...).WithRank(rest).From(after) {
 			if place != after && !yield(place, d) {
 				return
 			}

@@ -35,22 +35,22 @@ func newMessage(w *state.Webhook, e *model.Event, a *alarmState, dashboard strin
 	}
 	switch {
 	case a == nil:
-		names := e.Data.About()
+		names := e.Data.SubscriptionNames()
 		m.lines = eventLines(e)
 		m.kind, m.status = e.Type, "info"
-		m.subscriptions, m.worker = some(names, len(names)), e.Data.InstanceID
-	case a.trouble.Count == 0:
+		m.subscriptions, m.worker = joinSomeNames(names, len(names)), e.Data.InstanceID
+	case a.problem.Count == 0:
 		m.lines = a.resolvedLines()
 		m.kind, m.status = a.Ended, statusResolved
 	default:
 		names := a.NewestNames(a.view, a.group, namesInMessage)
 		var named string
 		if len(names) > 0 {
-			named = some(names, max(a.trouble.Count, len(names)))
+			named = joinSomeNames(names, max(a.problem.Count, len(names)))
 		}
 		m.lines = a.lines(named)
 		m.kind, m.status = a.Raised, statusFiring
-		if a.OfWorkers() {
+		if a.IsAboutWorkers() {
 			m.worker = named
 		} else {
 			m.subscriptions = named
@@ -69,19 +69,19 @@ const (
 
 // linkTo returns the page that tells most about a message. a may be nil.
 func linkTo(dashboard, group string, a *alarmState) string {
-	base, _, _ := strings.Cut(dashboard, "?") // people copy the URL from a browser
+	base, _, _ := strings.Cut(dashboard, "?") // a URL copied from a browser may have a query
 	link := strings.TrimSuffix(base, "/") + "/"
 	switch {
 	case group == "":
 		return link
-	case a != nil && a.trouble.Rollout > 0:
-		return fmt.Sprintf("%srollouts/%d?group=%s", link, a.trouble.Rollout, url.QueryEscape(group))
+	case a != nil && a.problem.Rollout > 0:
+		return fmt.Sprintf("%srollouts/%d?group=%s", link, a.problem.Rollout, url.QueryEscape(group))
 	}
 	return link + "groups?group=" + url.QueryEscape(group)
 }
 
 func (a *alarmState) resolvedLines() []string {
-	if a.OfService() {
+	if a.IsAboutService() {
 		return []string{"Resolved: " + a.Resolved + "."}
 	}
 	return []string{
@@ -93,18 +93,18 @@ func (a *alarmState) resolvedLines() []string {
 // lines returns the lines of a message about an alarm: the group's health, the count, the commonest cause and a few
 // names.
 func (a *alarmState) lines(names string) []string {
-	t := &a.trouble
+	t := &a.problem
 	var reminder string
 	if a.delivery.Reminder {
 		lasted := strings.TrimSuffix(a.now.Sub(t.Since).Round(time.Minute).String(), "0s")
 		reminder = "Reminder after " + lasted + ": "
 	}
-	if a.OfService() {
+	if a.IsAboutService() {
 		return []string{reminder + t.What, clip(t.Cause, 2*maxMessageDetail), t.Advice}
 	}
 	switch {
 	case names == "":
-	case a.OfWorkers():
+	case a.IsAboutWorkers():
 		names = "Workers: " + names + "."
 	default:
 		names = "Subscriptions: " + names + "."
@@ -113,10 +113,10 @@ func (a *alarmState) lines(names string) []string {
 	var working string
 	if a.health.Total > 0 {
 		working = fmt.Sprintf("Running: %s of %s.",
-			spelling.Grouped(a.health.Running()), spelling.Grouped(a.health.Total))
+			spelling.WithCommas(a.health.Running()), spelling.WithCommas(a.health.Total))
 	}
 	if n := a.health.Working - a.health.Running(); n > 0 {
-		working += " Handing over: " + spelling.Grouped(n) + "."
+		working += " Handing over: " + spelling.WithCommas(n) + "."
 	}
 	return []string{
 		fmt.Sprintf("%s%s is %s: %s.", reminder, clipName(a.group), a.health.Level,
@@ -131,23 +131,23 @@ func (a *alarmState) lines(names string) []string {
 
 // newsLine names what has failed since the last message, or is "".
 func (a *alarmState) newsLine() string {
-	news := state.Without(a.news(), []string{""})
+	news := state.Without(a.newNames(), []string{""})
 	if len(news) == 0 {
 		return ""
 	}
 	if len(news) > namesInMessage {
-		return "New: " + some(news[:namesInMessage], namesInMessage) + " and more."
+		return "New: " + joinSomeNames(news[:namesInMessage], namesInMessage) + " and more."
 	}
-	return "New: " + some(news, len(news)) + "."
+	return "New: " + joinSomeNames(news, len(news)) + "."
 }
 
 // eventLines words an event that neither raises nor ends an alarm. The second line may be empty.
 func eventLines(e *model.Event) []string {
-	sentence, cause := words(e)
+	sentence, cause := describeEvent(e)
 	return []string{sentence, cause}
 }
 
-func words(e *model.Event) (sentence, cause string) {
+func describeEvent(e *model.Event) (sentence, cause string) {
 	d := &e.Data
 	peer := clipName(d.InstanceID)
 	switch e.Type { //nolint:exhaustive // the others are named by their type
@@ -162,18 +162,21 @@ func words(e *model.Event) (sentence, cause string) {
 	case model.EventWebhookTest:
 		return "This is a test from coordsvc.", ""
 	}
-	names := d.About()
-	about := strings.Join(strings.Fields(strings.Join([]string{peer, some(names, len(names)), inGroup(d)}, " ")), " ")
+	names := d.SubscriptionNames()
+	about := strings.Join(
+		strings.Fields(strings.Join([]string{peer, joinSomeNames(names, len(names)), inGroup(d)}, " ")),
+		" ",
+	)
 	return strings.TrimSuffix(string(e.Type)+": "+about, ": ") + ".", clip(d.Reason, maxMessageDetail)
 }
 
 // subject begins a sentence with an event's subscriptions and their group, and ends it in the singular or the plural.
 func subject(d *model.EventData, one, many string) string {
-	names := d.About()
+	names := d.SubscriptionNames()
 	if len(names) > 1 {
 		one = cmp.Or(many, one)
 	}
-	return some(names, len(names)) + " " + inGroup(d) + " " + one
+	return joinSomeNames(names, len(names)) + " " + inGroup(d) + " " + one
 }
 
 func inGroup(d *model.EventData) string {
@@ -183,7 +186,7 @@ func inGroup(d *model.EventData) string {
 	return "in " + clipName(d.Group)
 }
 
-func some(names []string, total int) string {
+func joinSomeNames(names []string, total int) string {
 	var shown []string
 	for _, name := range names[:min(len(names), namesInMessage)] {
 		shown = append(shown, clipName(name))

@@ -32,7 +32,7 @@ const (
 )
 
 // catchUp is what the sender remembers of an endpoint's health. A new leader learns it again.
-type catchUp struct {
+type recoveryState struct {
 	// triedAt is the start of the last attempt, and workedAt that of the last successful one.
 	triedAt, workedAt time.Time
 	// status is that of the last response. changedAt is the start of the last attempt that changed it to a rejection.
@@ -50,7 +50,7 @@ type catchUp struct {
 }
 
 // recordResult updates a webhook's health from a finished call.
-func (c *catchUp) recordResult(call attemptResult) {
+func (c *recoveryState) recordResult(call attemptResult) {
 	c.triedAt = model.Later(c.triedAt, call.calledAt)
 	if call.success {
 		c.workedAt = model.Later(c.workedAt, call.calledAt)
@@ -98,7 +98,7 @@ func (c *scheduler) classOf(d *state.Delivery) int {
 	switch {
 	case !d.ExtraAt.IsZero() && d.ExtraAt.Equal(d.LastAttempt().At) && c.isRejected(d):
 		return missedRejected
-	case notify.IsOpen(c.v, d):
+	case notify.IsStillRelevant(c.v, d):
 		return missedOpen
 	case d.Rank < state.RankOrdinary:
 		return missedUrgent
@@ -145,7 +145,7 @@ func compareAge(a, b *state.Delivery) int {
 
 // nextMissed returns the next missed delivery of a class, and drops those at the head of its list that need no extra
 // attempt.
-func (c *scheduler) nextMissed(class int) *turn {
+func (c *scheduler) nextMissed(class int) *sendStep {
 	underWay := 0
 	for ids := &c.missed[class]; underWay < min(len(*ids), maxPassed); {
 		d := c.v.Deliveries.Get((*ids)[underWay])
@@ -167,7 +167,7 @@ func (c *scheduler) nextMissed(class int) *turn {
 
 // nextProbe tries the most urgent delivery. If that fails, it also tries the one that has waited longest, because the
 // first may fail for a reason of its own.
-func (c *scheduler) nextProbe() *turn {
+func (c *scheduler) nextProbe() *sendStep {
 	if !c.probes || len(c.busy) > 0 || c.v.Deliveries.Count(c.w.ID, state.DeliveryPending) == 0 {
 		return nil
 	}
@@ -191,7 +191,7 @@ func (c *scheduler) nextProbe() *turn {
 func (c *scheduler) chooseProbes() []string {
 	var failed []*state.Delivery
 	for d := range c.v.Deliveries.Waiting(c.w.ID) {
-		if d.AttemptCount > 0 && !c.askedFor(d).After(c.now) && !c.notBefore(d).After(c.now) {
+		if d.AttemptCount > 0 && !c.retryAfterOf(d).After(c.now) && !c.notBefore(d).After(c.now) {
 			failed = append(failed, d)
 		}
 	}

@@ -17,7 +17,7 @@ import (
 func pagerDuty(w *state.Webhook, m *message) (events []any) {
 	e := m.event
 	alarm := m.alarm
-	if alarm == nil { // a test
+	if alarm == nil { // a test message
 		key := "coordsvc/" + e.ID
 		payload := object{"severity": "info", "class": e.Type, "custom_details": e.Data}
 		return []any{trigger(w, key, m, payload), resolve(w, key)}
@@ -25,7 +25,7 @@ func pagerDuty(w *state.Webhook, m *message) (events []any) {
 	key := alarm.key(w)
 	second := key + "/down"
 	switch {
-	case alarm.trouble.Count == 0:
+	case alarm.problem.Count == 0:
 		events = append(events, resolve(w, key))
 	case alarm.needsSecondIncident():
 		return []any{trigger(w, second, m, alertOf(m))}
@@ -45,7 +45,7 @@ func alertOf(m *message) object {
 
 		Count  int    `json:"count"`
 		Advice string `json:"advice,omitempty"`
-	}{m.event.Data, alarm.trouble.Count, alarm.trouble.Advice}
+	}{m.event.Data, alarm.problem.Count, alarm.problem.Advice}
 	if m.event.Type != alarm.Raised {
 		details.EventData = model.EventData{Group: alarm.group, Epoch: m.event.Data.Epoch}
 	}
@@ -70,7 +70,7 @@ func resolve(w *state.Webhook, key string) object {
 // routingKeyLength is that of PagerDuty's integration keys.
 const routingKeyLength = 32
 
-func checkPagerDuty(w *state.Webhook, f *fields) {
+func checkPagerDuty(w *state.Webhook, f *fieldErrors) {
 	raisesAlarm := func(pattern string) bool {
 		return slices.ContainsFunc(notify.Alarms(), func(a notify.Alarm) bool {
 			return model.MatchEventType(pattern, a.Raised)

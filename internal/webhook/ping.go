@@ -65,7 +65,7 @@ func (e *Webhooks) changeAsService(ctx context.Context, id string, change func(*
 // Kuma accept.
 func plainGet(*state.Webhook, *message) []any { return []any{nil} }
 
-func checkPing(w *state.Webhook, f *fields) {
+func checkPing(w *state.Webhook, f *fieldErrors) {
 	if len(w.EventTypes) > 0 {
 		f.add("/event_types", "must be left out, because a dead man's switch gets no events")
 	}

@@ -14,10 +14,10 @@ import (
 
 // Direct lists the hosts that are called without the proxy, as NO_PROXY does. Go's own matcher would also exempt
 // loopback addresses, for which a proxy may be the only filter.
-type Direct []string
+type NoProxyList []string
 
 // ParseDirect reads domains, addresses and networks. The first two may have a port.
-func ParseDirect(text string) (list Direct, _ error) {
+func ParseNoProxy(text string) (list NoProxyList, _ error) {
 	for entry := range strings.FieldsSeq(strings.ReplaceAll(strings.ToLower(text), ",", " ")) {
 		_, err := netip.ParsePrefix(entry)
 		if host, _ := splitEntry(entry); err != nil && (host == "" || !httpguts.ValidHostHeader(host) ||
@@ -39,7 +39,7 @@ func splitEntry(entry string) (host, port string) {
 }
 
 // has reports whether a URL's host is on the list. It does not resolve names.
-func (d Direct) has(u *url.URL) bool {
+func (d NoProxyList) has(u *url.URL) bool {
 	name := strings.TrimSuffix(strings.ToLower(u.Hostname()), ".")
 	addr, notAddress := netip.ParseAddr(name)
 	called := u.Port()
@@ -56,7 +56,7 @@ func (d Direct) has(u *url.URL) bool {
 	})
 }
 
-func proxyFor(proxy *url.URL, direct Direct) func(*http.Request) (*url.URL, error) {
+func proxyFor(proxy *url.URL, direct NoProxyList) func(*http.Request) (*url.URL, error) {
 	return func(r *http.Request) (*url.URL, error) {
 		if direct.has(r.URL) {
 			return nil, nil //nolint:nilnil // that is how net/http says no proxy

@@ -11,7 +11,7 @@ import (
 
 func TestDirect_MatchesAsNoProxyDoes(t *testing.T) {
 	t.Parallel()
-	direct, err := ParseDirect("Corp.example, .svc *.internal,10.0.0.0/8,pager:8443,[fd00::1], 0.1")
+	direct, err := ParseNoProxy("Corp.example, .svc *.internal,10.0.0.0/8,pager:8443,[fd00::1], 0.1")
 	require.NoError(t, err)
 	for to, want := range map[string]bool{
 		"https://corp.example": true, "https://a.CORP.example.": true, "https://evilcorp.example": false,
@@ -21,7 +21,7 @@ func TestDirect_MatchesAsNoProxyDoes(t *testing.T) {
 		assert.Equal(t, want, direct.has(mustURL(t, to)), to)
 	}
 	for _, bad := range []string{"https://corp.example", "10.0.0.0/33", "a*b"} {
-		_, err = ParseDirect(bad)
+		_, err = ParseNoProxy(bad)
 		assert.ErrorContains(t, err, "is neither a domain", bad)
 	}
 }
@@ -30,7 +30,7 @@ func TestNoProxy_CallsDirectlyButNotARefusedAddress(t *testing.T) {
 	t.Parallel()
 	proxy, target := newReceiver(t, nil), newReceiver(t, nil)
 	for deny, want := range map[string]string{"192.0.2.0/24": OutcomeSuccess, "127.0.0.0/8": OutcomeRefused} {
-		o := Options{Proxy: mustURL(t, proxy.URL), NoProxy: Direct{"127.0.0.1"}}.withDefaults()
+		o := Options{Proxy: mustURL(t, proxy.URL), NoProxy: NoProxyList{"127.0.0.1"}}.withDefaults()
 		c := newClient(&o, newGuard(nil, parsePrefixes(deny)))
 		w := &state.Webhook{URL: target.URL, Secret: newSecret()}
 		_, v, err := c.send(t.Context(), w, &state.Delivery{ID: "msg_1"}, []byte("{}"))

@@ -23,13 +23,13 @@ const maxSleep, minSleep = time.Minute, 100 * time.Microsecond
 const attemptsPerSecond, attemptsAtOnce = 1000, 4
 
 // widerAttempts bounds the attempts that all webhooks together make beyond the default concurrency.
-const widerAttempts = 4 * MaxConcurrency
+const maxExtraAttempts = 4 * MaxConcurrency
 
 // sender starts attempts. All its state belongs to one goroutine.
 type sender struct {
 	e         *Webhooks
 	done      chan attemptResult
-	endpoints map[string]*endpoint
+	endpoints map[string]*endpointState
 	// These count the running attempts: each webhook's first, its others up to the default concurrency, and those
 	// beyond that.
 	first, shared, wider int
@@ -37,8 +37,8 @@ type sender struct {
 }
 
 // endpoint is what the sender remembers of a webhook.
-type endpoint struct {
-	catchUp
+type endpointState struct {
+	recoveryState
 
 	// busy has the ids of the deliveries that are being sent.
 	busy map[string]bool
@@ -65,12 +65,12 @@ func (e *Webhooks) Run(ctx context.Context) error {
 	defer e.client.close()
 	attempts, cut := context.WithCancelCause(context.WithoutCancel(ctx))
 	defer cut(errInterrupted)
-	s := &sender{e: e, done: make(chan attemptResult), endpoints: map[string]*endpoint{}}
+	s := &sender{e: e, done: make(chan attemptResult), endpoints: map[string]*endpointState{}}
 	s.pace = rate.NewLimiter(rate.Limit(cmp.Or(e.opts.AttemptsPerSecond, attemptsPerSecond)), attemptsAtOnce)
 	for ctx.Err() == nil {
 		v, newer := e.ledger.Watch()
 		timer := time.NewTimer(s.start(attempts, v))
-		e.indexDues("")
+		e.lookUpPending("")
 		select {
 		case <-newer:
 		case end := <-s.done:
@@ -91,7 +91,7 @@ func (e *Webhooks) Run(ctx context.Context) error {
 // start starts the attempts that are due and within the limits. It returns how long the sender may sleep.
 func (s *sender) start(ctx context.Context, v *state.State) time.Duration {
 	wait := maxSleep
-	maps.DeleteFunc(s.endpoints, func(id string, e *endpoint) bool {
+	maps.DeleteFunc(s.endpoints, func(id string, e *endpointState) bool {
 		return v.Webhooks.Get(id) == nil && len(e.busy) == 0
 	})
 	if _, leads := s.e.opts.Elector.Fence(); !leads {
@@ -102,7 +102,7 @@ func (s *sender) start(ctx context.Context, v *state.State) time.Duration {
 			continue
 		}
 		for s.hasRoom(w) {
-			c := s.choose(v, w)
+			c := s.newScheduler(v, w)
 			if next := c.next(); next != nil {
 				s.attempt(ctx, v, w, next)
 			} else if c.isPingDue() {
@@ -117,18 +117,18 @@ func (s *sender) start(ctx context.Context, v *state.State) time.Duration {
 	return max(wait, minSleep)
 }
 
-func (s *sender) choose(v *state.State, w *state.Webhook) *scheduler {
+func (s *sender) newScheduler(v *state.State, w *state.Webhook) *scheduler {
 	now := s.e.opts.Now()
 	e := s.endpoints[w.ID]
 	if e == nil {
-		e = &endpoint{busy: map[string]bool{}, overtaking: map[string][]string{}}
-		if w.FailingSince.IsZero() { // the last leader may not have sent all that it missed
+		e = &endpointState{busy: map[string]bool{}, overtaking: map[string][]string{}}
+		if w.FailingSince.IsZero() { // the previous leader may have left missed deliveries unsent
 			e.workedAt = now
 		}
 		s.endpoints[w.ID] = e
 	}
 	return &scheduler{
-		endpoint: e, v: v, w: w, now: now, probes: s.e.probes, wait: maxSleep,
+		endpointState: e, v: v, w: w, now: now, probes: s.e.probes, wait: maxSleep,
 		pausedUntil: model.Later(e.pacedUntil, w.PausedUntil),
 	}
 }
@@ -145,11 +145,11 @@ func (s *sender) hasRoom(w *state.Webhook) bool {
 	case len(e.busy) < usual:
 		return s.shared < s.e.opts.SharedAttempts
 	}
-	return s.wider < widerAttempts
+	return s.wider < maxExtraAttempts
 }
 
 // pool returns the counter that an attempt counts against, given how many others its webhook is running.
-func (s *sender) pool(others int) *int {
+func (s *sender) counterFor(others int) *int {
 	switch {
 	case others == 0:
 		return &s.first
@@ -161,11 +161,11 @@ func (s *sender) pool(others int) *int {
 
 func (s *sender) begin(webhook, id string) {
 	e := s.endpoints[webhook]
-	*s.pool(len(e.busy))++
+	*s.counterFor(len(e.busy))++
 	e.busy[id] = true
 }
 
-func (s *sender) attempt(ctx context.Context, chosenIn *state.State, w *state.Webhook, t *turn) {
+func (s *sender) attempt(ctx context.Context, chosenIn *state.State, w *state.Webhook, t *sendStep) {
 	s.begin(w.ID, t.ID)
 	if len(t.overtaken) > 0 {
 		s.endpoints[w.ID].overtaking[t.ID] = t.overtaken
@@ -189,7 +189,7 @@ func (s *sender) end(over attemptResult) {
 	e := s.endpoints[over.webhook]
 	delete(e.busy, over.id)
 	delete(e.overtaking, over.id)
-	*s.pool(len(e.busy))--
+	*s.counterFor(len(e.busy))--
 	e.pacedUntil = model.Later(e.pacedUntil, over.pacedUntil)
 	if !over.calledAt.IsZero() {
 		e.recordResult(over)
@@ -197,7 +197,7 @@ func (s *sender) end(over attemptResult) {
 }
 
 // attempt sends one delivery, and records the result.
-func (e *Webhooks) attempt(ctx context.Context, w *state.Webhook, t *turn) attemptResult {
+func (e *Webhooks) attempt(ctx context.Context, w *state.Webhook, t *sendStep) attemptResult {
 	d := t.Delivery
 	end := attemptResult{webhook: w.ID, id: d.ID}
 	result := &notify.AttemptResult{
@@ -215,7 +215,7 @@ func (e *Webhooks) attempt(ctx context.Context, w *state.Webhook, t *turn) attem
 	a, v, err := e.send(ctx, w, d, &c)
 	e.opts.Metrics.Attempt(v.outcome, a.Duration)
 	if err != nil {
-		return end // it was not made
+		return end // the attempt was interrupted, and does not count
 	}
 	a.Early = t.reason != scheduled
 	a.TimedOut = v.outcome == OutcomeTimeout
@@ -226,7 +226,7 @@ func (e *Webhooks) attempt(ctx context.Context, w *state.Webhook, t *turn) attem
 	result.Skipped = v.success && len(c.bodies) == 0
 	result.Jitter = e.opts.Random()
 	if c.alarm != nil {
-		c.alarm.fillIn(result, w)
+		c.alarm.recordSent(result, w)
 	}
 	e.record(ctx, result)
 	if !result.Skipped {
@@ -242,14 +242,14 @@ func (e *Webhooks) attempt(ctx context.Context, w *state.Webhook, t *turn) attem
 
 // send posts the bodies of one attempt until one fails, and returns the last response.
 func (e *Webhooks) send(
-	ctx context.Context, w *state.Webhook, d *state.Delivery, c *composed,
-) (a state.Attempt, v verdict, err error) {
+	ctx context.Context, w *state.Webhook, d *state.Delivery, c *composedMessage,
+) (a state.Attempt, v attemptOutcome, err error) {
 	if c.err != nil {
 		a = state.Attempt{At: e.opts.Now(), Error: c.err.Error()}
-		return a, verdict{outcome: OutcomeError}, nil //nolint:nilerr // the attempt has it
+		return a, attemptOutcome{outcome: OutcomeError}, nil //nolint:nilerr // the attempt has it
 	}
 	a = state.Attempt{At: e.opts.Now(), Response: "nothing was sent: it is outdated, or the last message still holds"}
-	v = verdict{outcome: OutcomeSuccess, success: true}
+	v = attemptOutcome{outcome: OutcomeSuccess, success: true}
 	for _, body := range c.bodies {
 		a, v, err = e.client.send(ctx, w, d, body)
 		if !v.success {
@@ -273,7 +273,7 @@ func (e *Webhooks) record(ctx context.Context, s *notify.AttemptResult) {
 			return
 		}
 		e.log.WarnContext(ctx, "attempt not recorded yet", "delivery_id", s.ID, "error", err)
-		select { // a busy ledger refuses at once
+		select { // wait, because a busy ledger fails at once
 		case <-ctx.Done():
 		case <-time.After(retry.NextBackOff()):
 		}
@@ -292,7 +292,7 @@ func (e *Webhooks) report(ctx context.Context, d *state.Delivery, s *notify.Atte
 	}
 	last := d.LastAttempt()
 	switch log := e.log.With("webhook_id", d.WebhookID, "delivery_id", d.ID, "attempts", d.AttemptCount); {
-	case d.Dead == notify.DeadQueueFull: // while it was under way
+	case d.Dead == notify.DeadQueueFull: // it was dropped from the queue while the attempt was running
 	case d.Dead != "":
 		e.opts.Metrics.Dropped("webhook_"+d.Dead, 1)
 		log.WarnContext(ctx, "webhook delivery given up", "cause", d.Dead, "error", last.Error)

@@ -45,8 +45,8 @@ func TestRecordBacksOffFromABusyLedger(t *testing.T) {
 func TestNextLooksOnlyAtManualDeliveriesOfADisabledEndpoint(t *testing.T) {
 	d, disabled := &state.Draft{State: state.New()}, &state.Webhook{ID: "wh"}
 	d.Open(time.Now())
-	s := &sender{e: New(nil, Options{}), endpoints: map[string]*endpoint{}}
-	fastest := func() time.Duration { return timed.LeastWork(t, func() { s.choose(&d.State, disabled).next() }) }
+	s := &sender{e: New(nil, Options{}), endpoints: map[string]*endpointState{}}
+	fastest := func() time.Duration { return timed.LeastWork(t, func() { s.newScheduler(&d.State, disabled).next() }) }
 	empty := fastest()
 	for i := range 5000 {
 		d.PutDelivery(&state.Delivery{ID: fmt.Sprint("msg_", i), WebhookID: "wh", NextAttemptAt: d.Now})
@@ -55,7 +55,7 @@ func TestNextLooksOnlyAtManualDeliveriesOfADisabledEndpoint(t *testing.T) {
 }
 
 func TestStartForgetsThePauseOfADeletedEndpoint(t *testing.T) {
-	s := &sender{e: New(nil, Options{Elector: &overloaded{}}), endpoints: map[string]*endpoint{"deleted": {}}}
+	s := &sender{e: New(nil, Options{Elector: &overloaded{}}), endpoints: map[string]*endpointState{"deleted": {}}}
 	s.start(t.Context(), new(state.New()))
 	assert.Empty(t, s.endpoints)
 }
@@ -100,5 +100,5 @@ func TestIndexDuesFindsWithoutAScanAndShrinks(t *testing.T) {
 		_, err := e.Delivery(id)
 		require.ErrorIs(t, err, model.ErrNotFound)
 	}
-	assert.Empty(t, e.dues.places)
+	assert.Empty(t, e.pending.places)
 }

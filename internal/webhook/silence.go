@@ -34,7 +34,7 @@ const (
 // CreateSilence begins a silence: events that happen after it returned are silenced.
 func (e *Webhooks) CreateSilence(ctx context.Context, req SilenceCreate) (state.Silence, error) {
 	now := e.opts.Now()
-	var f fields
+	var f fieldErrors
 	until := checkUntil(now, &req, &f)
 	checkSilence(&req, &f)
 	if err := f.err(); err != nil {
@@ -100,7 +100,7 @@ func (e *Webhooks) EndSilence(ctx context.Context, id string) error {
 }
 
 // checkUntil validates a request's end or duration, and returns the silence's end.
-func checkUntil(now time.Time, req *SilenceCreate, f *fields) time.Time {
+func checkUntil(now time.Time, req *SilenceCreate, f *fieldErrors) time.Time {
 	pointer := "/until"
 	until := req.Until
 	switch {
@@ -123,7 +123,7 @@ func checkUntil(now time.Time, req *SilenceCreate, f *fields) time.Time {
 	return until.UTC()
 }
 
-func checkSilence(s *SilenceCreate, f *fields) {
+func checkSilence(s *SilenceCreate, f *fieldErrors) {
 	for _, name := range []struct {
 		pointer, text string
 		limit         int

@@ -20,12 +20,12 @@ func (e *Webhooks) For(team model.Team) *Webhooks {
 // otherwise change its URL, and receive its secret headers.
 func (e *Webhooks) owns(w *state.Webhook) bool {
 	other := func(group string) bool { return !e.team.Has(group) }
-	return !e.team.Bound() || w.Owner() != "" && !slices.ContainsFunc(w.Groups, other)
+	return !e.team.Restricted() || w.Owner() != "" && !slices.ContainsFunc(w.Groups, other)
 }
 
 // bind makes a new or changed webhook the team's. For a team, "all groups" means all of its own.
-func (e *Webhooks) bind(w *state.Webhook) error {
-	if !e.team.Bound() {
+func (e *Webhooks) assignToTeam(w *state.Webhook) error {
+	if !e.team.Restricted() {
 		return nil
 	}
 	w.OfTeam = true

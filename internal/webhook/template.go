@@ -21,14 +21,20 @@ var placeholder = regexp.MustCompile(`\{\{([^{}"]*)\}\}`)
 // placeholders returns the value of each placeholder.
 func placeholders(m *message) map[string]string {
 	return map[string]string{
-		"title": defuse(m.lines[0]), "text": defuse(strings.Join(m.lines, "\n")), "link": m.link,
-		"group": defuse(m.group), "subscriptions": defuse(m.subscriptions), "worker": defuse(m.worker),
-		"type": string(m.kind), "status": m.status, "key": m.key,
+		"title":         escapeMentions(m.lines[0]),
+		"text":          escapeMentions(strings.Join(m.lines, "\n")),
+		"link":          m.link,
+		"group":         escapeMentions(m.group),
+		"subscriptions": escapeMentions(m.subscriptions),
+		"worker":        escapeMentions(m.worker),
+		"type":          string(m.kind),
+		"status":        m.status,
+		"key":           m.key,
 	}
 }
 
 // defuse puts a zero-width space into what a chat would take for a mention or a disguised link.
-func defuse(text string) string {
+func escapeMentions(text string) string {
 	return strings.NewReplacer("@", "@\u200b", "<", "<\u200b", "](", "]\u200b(").Replace(text)
 }
 
@@ -37,22 +43,22 @@ func fillTemplate(w *state.Webhook, m *message) []any {
 		values := placeholders(m)
 		values["status"] = status
 		return json.RawMessage(placeholder.ReplaceAllStringFunc(w.Template, func(found string) string {
-			quoted, _ := json.Marshal(values[nameIn(found)]) //nolint:errchkjson // a string has an encoding
+			quoted, _ := json.Marshal(values[placeholderName(found)]) //nolint:errchkjson // a string has an encoding
 			return string(quoted[1 : len(quoted)-1])
 		}))
 	}
-	isKey := func(found string) bool { return nameIn(found) == "key" }
+	isKey := func(found string) bool { return placeholderName(found) == "key" }
 	if m.kind == model.EventWebhookTest && slices.ContainsFunc(placeholder.FindAllString(w.Template, -1), isKey) {
-		return []any{fill(statusFiring), fill(statusResolved)} // a paging service knows no other status
+		return []any{fill(statusFiring), fill(statusResolved)}
 	}
 	return []any{fill(m.status)}
 }
 
-func nameIn(found string) string { return strings.Trim(found, "{} ") }
+func placeholderName(found string) string { return strings.Trim(found, "{} ") }
 
 func cleanTemplate(text string) string { return strings.TrimSpace(strings.TrimPrefix(text, "\ufeff")) }
 
-func checkTemplate(w *state.Webhook, f *fields) {
+func checkTemplate(w *state.Webhook, f *fieldErrors) {
 	const pointer = "/template"
 	var syntax *json.SyntaxError
 	switch text := w.Template; {
@@ -70,10 +76,10 @@ func checkTemplate(w *state.Webhook, f *fields) {
 	}
 }
 
-func checkPlaceholders(text string, f *fields) {
+func checkPlaceholders(text string, f *fieldErrors) {
 	known := slices.Sorted(maps.Keys(placeholders(&message{lines: []string{""}})))
 	for _, found := range placeholder.FindAllString(text, -1) {
-		if !slices.Contains(known, nameIn(found)) {
+		if !slices.Contains(known, placeholderName(found)) {
 			f.add("/template", "has %+.64q, but the placeholders are %s", found, strings.Join(known, ", "))
 			return
 		}

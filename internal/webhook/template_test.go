@@ -14,7 +14,7 @@ import (
 )
 
 func faultOfTemplate(text string) error {
-	var f fields
+	var f fieldErrors
 	checkTemplate(&state.Webhook{Template: cleanTemplate(text)}, &f)
 	return f.err()
 }
@@ -63,6 +63,6 @@ func FuzzFillTemplate(f *testing.F) {
 		}
 		strs := regexp.MustCompile(`"(\\.|[^"\\])*"`)
 		assert.Equal(t, strs.ReplaceAll(fill(""), nil), strs.ReplaceAll(fill(text), nil), "a value adds no field")
-		assert.NotRegexp(t, "[@<]([^\u200b]|$)", defuse(text))
+		assert.NotRegexp(t, "[@<]([^\u200b]|$)", escapeMentions(text))
 	})
 }

@@ -26,12 +26,12 @@ func (c *client) beginAttempt(ctx context.Context, receiver string, d *state.Del
 	return c.tracer.Start(ctx, "POST", trace.WithSpanKind(trace.SpanKindClient), trace.WithAttributes(
 		semconv.HTTPRequestMethodPost, attribute.String("coordsvc.webhook_id", d.WebhookID),
 		attribute.String("coordsvc.delivery_id", d.ID), semconv.HTTPRequestResendCount(d.AttemptCount)),
-		trace.WithAttributes(server(receiver)...))
+		trace.WithAttributes(serverAttributes(receiver)...))
 }
 
 // server returns a receiver's attributes for a span. It omits the credentials, the path and the query, because each may
 // be a secret.
-func server(receiver string) []attribute.KeyValue {
+func serverAttributes(receiver string) []attribute.KeyValue {
 	u, err := url.Parse(receiver)
 	if err != nil {
 		return nil

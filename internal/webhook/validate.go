@@ -31,13 +31,13 @@ const (
 )
 
 // fields collects what is wrong with a request.
-type fields []model.FieldError
+type fieldErrors []model.FieldError
 
-func (f *fields) add(pointer, format string, args ...any) {
+func (f *fieldErrors) add(pointer, format string, args ...any) {
 	*f = append(*f, model.FieldError{Pointer: pointer, Detail: fmt.Sprintf(format, args...)})
 }
 
-func (f fields) err() error {
+func (f fieldErrors) err() error {
 	if len(f) == 0 {
 		return nil
 	}
@@ -45,14 +45,14 @@ func (f fields) err() error {
 }
 
 // addresses checks which URLs a webhook may have.
-type addresses struct {
-	guard    guard
+type urlChecker struct {
+	guard    addressGuard
 	resolver Resolver
 }
 
 // checkURL requires an absolute http or https URL whose address is allowed. A name that does not resolve is no error,
 // because the dialler checks the address at every attempt.
-func (a *addresses) checkURL(ctx context.Context, raw string, f *fields) {
+func (a *urlChecker) checkURL(ctx context.Context, raw string, f *fieldErrors) {
 	const pointer = "/url"
 	if raw == "" {
 		f.add(pointer, "is required")
@@ -88,7 +88,7 @@ func validPort(u *url.URL) bool {
 	return err == nil && port >= 1 && port <= 65535
 }
 
-func (a *addresses) checkHost(ctx context.Context, host string, f *fields) {
+func (a *urlChecker) checkHost(ctx context.Context, host string, f *fieldErrors) {
 	if addr, err := netip.ParseAddr(host); err == nil {
 		if err := a.guard.check(addr); err != nil {
 			f.add("/url", "%s", err.Error())
@@ -112,7 +112,7 @@ func (a *addresses) checkHost(ctx context.Context, host string, f *fields) {
 
 // checkEventTypes rejects patterns that can never match. It returns the list without duplicates, or the default for an
 // empty one.
-func checkEventTypes(patterns []string, f *fields) []string {
+func checkEventTypes(patterns []string, f *fieldErrors) []string {
 	if patterns != nil && len(patterns) == 0 {
 		f.add("/event_types", "is empty; name at least one type or pattern, or leave it out for %s", defaultEventTypes)
 	}
@@ -147,14 +147,14 @@ func knownPattern(pattern string) bool {
 	})
 }
 
-func checkGroups(groups []string, f *fields) []string {
+func checkGroups(groups []string, f *fieldErrors) []string {
 	if len(groups) > maxGroups {
 		f.add("/groups", "has %d entries, at most %d are allowed", len(groups), maxGroups)
 		return nil
 	}
 	var list []string
 	for i, g := range groups {
-		if detail := nameFault(g); detail != "" {
+		if detail := nameError(g); detail != "" {
 			f.add("/groups/"+strconv.Itoa(i), "%s", detail)
 			continue
 		}
@@ -165,7 +165,7 @@ func checkGroups(groups []string, f *fields) []string {
 	return list
 }
 
-func nameFault(s string) string {
+func nameError(s string) string {
 	switch {
 	case s == "":
 		return "is empty"
@@ -179,7 +179,7 @@ func nameFault(s string) string {
 	return ""
 }
 
-func checkDescription(s string, f *fields) {
+func checkDescription(s string, f *fieldErrors) {
 	switch {
 	case len(s) > maxDescriptionBytes:
 		f.add("/description", "has %d bytes, at most %d are allowed", len(s), maxDescriptionBytes)
@@ -191,7 +191,7 @@ func checkDescription(s string, f *fields) {
 }
 
 // checkHeaders returns the headers under their canonical names.
-func checkHeaders(headers map[string]string, f *fields) map[string]string {
+func checkHeaders(headers map[string]string, f *fieldErrors) map[string]string {
 	if len(headers) > maxHeaders {
 		f.add("/headers", "has %d entries, at most %d are allowed", len(headers), maxHeaders)
 		return nil
@@ -235,7 +235,7 @@ func pointerEscape(token string) string {
 	return strings.NewReplacer("~", "~0", "/", "~1").Replace(token)
 }
 
-func checkSecret(secret string, f *fields) string {
+func checkSecret(secret string, f *fieldErrors) string {
 	if secret == "" {
 		return newSecret()
 	}

@@ -58,7 +58,7 @@ func (r *Receiver) ReceiveAssignment(_ context.Context, a model.Assignment) erro
 }
 
 // ReceiveRefusal ignores the call, because the core of all adapters makes it.
-func (r *Receiver) ReceiveRefusal(context.Context, model.MessageError) {}
+func (r *Receiver) ReceiveMessageError(context.Context, model.MessageError) {}
 
 // BusUp records the call.
 func (r *Receiver) BusUp() { r.states <- errUp }

@@ -139,7 +139,7 @@ func measureBus(b *testing.B, url string, consume bareConsumer) {
 	var count atomic.Int64
 	consume(b, url, bare, func(body []byte) {
 		var form wire.Heartbeat
-		if wire.Unmarshal(body, &form) == nil && form.Message(&wire.Fields{}, nil).InstanceID != "" {
+		if wire.Unmarshal(body, &form) == nil && form.ToModel(&wire.Fields{}, nil).InstanceID != "" {
 			count.Add(1)
 		}
 	})

@@ -16,12 +16,12 @@ var gateMistakes = []mistake{
 	{"the fast reply omits what is lost", "api/heartbeat_reply.go", " + len(reply.Lost)", ""},
 	{
 		"a write in doubt counts as not done", "ledger/ledger.go",
-		"others have followed.\n", "others have followed.\nif err != nil {\nreturn true, err\n}\n",
+		"another leader took over.\n", "another leader took confirmClaimEnded.\nif err != nil {\nreturn true, err\n}\n",
 	},
 	{"a restore keeps the target's other records", "ledger/copy.go", "old[key] = nil", "_ = key"},
 	{
 		"a lease counts from the answer", "../client/election.go",
-		"e.set(leading.epoch, sent)", "e.set(leading.epoch, sent.Add(time.Since(sent)))",
+		"e.setTerm(leading.epoch, sent)", "e.setTerm(leading.epoch, sent.Add(time.Since(sent)))",
 	},
 	{"a cut-off worker counts from the answer", "../client/beat.go", "AnsweredAt = x.sent", "AnsweredAt = time.Now()"},
 	{
@@ -43,11 +43,16 @@ var gateMistakes = []mistake{
 	{"a receipt confirms later saves", "../client/checkpoint_outbox.go", "= receipt.Sequence", "= c.sequence"},
 	{
 		"a period counts from a step's end", "../client/step_results.go",
-		"r.nextPlace(a.began)", "time.Now().Add(r.every)",
+		"r.advanceSchedule(a.began)", "time.Now().Add(r.every)",
 	},
 	{"a refused flush succeeds", "../client/checkpoint.go", `&& c.refusal != ""`, "&& false"},
 	{"an operator's value erases the schedule", "rules/placement/checkpoint.go", "next.SteppedAt = old.SteppedAt", ""},
-	{"a token from before a restore saves", "rules/placement/checkpoint.go", " || token <= voidFor(&d.State, who)", ""},
+	{
+		"a token from before a restore saves",
+		"rules/placement/checkpoint.go",
+		" || token <= lastVoidTokenFor(&d.State, who)",
+		"",
+	},
 	{
 		"a save erases what it omits", "rules/placement/checkpoint.go",
 		"c.Token = token\n", "c.Token = token\nif s.JSON == nil {\nc.Value = ``\n}\n",

@@ -40,7 +40,7 @@ func (w *world) leaveInItsManner(k *worker, n *model.Shutdown) {
 // begin has a worker serve what it claimed.
 func (w *world) begin(i int) {
 	if k := w.workers[i]; k.has.Ready {
-		k.hb.Subscriptions = model.FoldDuplicates(append(slices.Clone(k.hb.Subscriptions), k.has.Subscription))
+		k.hb.Subscriptions = model.RemoveDuplicates(append(slices.Clone(k.hb.Subscriptions), k.has.Subscription))
 	}
 }
 

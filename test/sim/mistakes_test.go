@@ -60,7 +60,7 @@ var mistakes = []mistake{
 	{"a woken worker is not told what it lost", "rules/peers/episode.go", "	r.updateYieldRanks(d, p, nil)\n", ""},
 	{"a pending subscription is handed over", "state/peer.go", "Set(p.Reported, p.Pending)", "Set(p.Reported)"},
 	{"a stopped subscription waits for the others", "state/peer.go", "p.HandsOver &&", "false &&"},
-	{"a deposed leader confirms what it knows", "ledger/ledger.go", "if !l.opts.Leads() {", "if false {"},
+	{"a deposed leader confirms what it knows", "ledger/ledger.go", "if !l.opts.IsLeader() {", "if false {"},
 	{"who leaves keeps its claims", "rules/takeover/claim.go", "holder != nil && holder.Gone(), ", ""},
 	{
 		"claims outlive what was claimed", "rules/takeover/claim.go",
@@ -105,7 +105,7 @@ var mistakes = []mistake{
 	{
 		"a webhook that failed is not sent again", "rules/notify/attempt.go",
 		"		r.scheduleRetry(d, one, s)\n	}\n	d.Put",
-		"		finish(d, one, DeadExhausted)\n	}\n	d.Put",
+		"		finishDelivery(d, one, DeadExhausted)\n	}\n	d.Put",
 	},
 	{
 		"a silence loses an end", "rules/notify/silence.go",

@@ -75,12 +75,12 @@ func (w *watch) longestWait() (longest time.Duration) {
 	s := w.leaderView()
 	for _, x := range s.Placements.All("g") {
 		if x.Failing() {
-			longest = max(longest, max(0, time.Until(x.NotBefore))+x.Proof())
+			longest = max(longest, max(0, time.Until(x.NotBefore))+x.TimeToProveHealthy())
 		}
 	}
 	c := choice.InGroup(s, time.Now(), "g")
 	for p := range s.LeastLoaded("g") {
-		longest = max(longest, time.Until(c.CalmAt(p)))
+		longest = max(longest, time.Until(c.SettledAt(p)))
 	}
 	return longest
 }

@@ -73,7 +73,7 @@ func (f *fleet) imbalance() string {
 		}
 	}
 	slack := state.AverageWeight
-	if s.Placements.Weighed("g") {
+	if s.Placements.HasWeights("g") {
 		slack = s.Placements.Weight("g") / len(loads) * 3 / 10
 	} else if s.Fleets.Get("g").Relaxed {
 		return ""

@@ -6,7 +6,7 @@ const (
 	fleetRules = "rules/placement/fleet.go"
 )
 
-const marks = "rules/placement/marks.go"
+const marks = "rules/placement/new_version.go"
 
 const members, prepare, weights = "rules/placement/member.go", "rules/placement/prepare.go", "monitor/weights.go"
 
@@ -14,7 +14,7 @@ const members, prepare, weights = "rules/placement/member.go", "rules/placement/
 var placementMistakes = []mistake{
 	{
 		"a replaced owner saves a checkpoint", "rules/placement/checkpoint.go",
-		"h == state.Holder{ID: x.Last, Token: x.Token}", "true",
+		"h == state.RunHolder{ID: x.Last, Token: x.Token}", "true",
 	},
 	{"a late heartbeat brings back an older checkpoint", "rules/placement/checkpoint.go", "<= c.Sequence:", "< 0:"},
 	{"a late report of a removed member leaves an orphan", "rules/peers/resolve.go", "sub)) > 0", "sub)) < 0"},
@@ -54,14 +54,19 @@ var placementMistakes = []mistake{
 		"balance and preference undo one another", free,
 		"case choice.Fits(s, o.peer(o.Next), o.Placement) &&", "case false &&",
 	},
-	{"balance while versions are mixed", "rules/choice/calm.go", "case s.Peers.MixedOpen(group) &&", "case false &&"},
+	{
+		"balance while versions are mixed",
+		"rules/choice/calm.go",
+		"case s.Peers.HasMixedAvailable(group) &&",
+		"case false &&",
+	},
 	{
 		"the new version is not preferred", objections,
-		"ranks: placing, cost: when(isBeingReplaced)", "cost: when(isBeingReplaced)",
+		"ranks:  placing,\n\t\tcost:   costIf(isBeingReplaced)", "cost: costIf(isBeingReplaced)",
 	},
 	{
 		"the first of a new version gets the share of many", objections,
-		"ranks: placing, cost: when(hasTwiceItsShare)", "cost: when(hasTwiceItsShare)",
+		"ranks: placing, cost: costIf(hasTwiceItsShare)", "cost: costIf(hasTwiceItsShare)",
 	},
 	{"the first worker gets everything", fleetRules, "= 3 * time.Second", "= 0 * time.Second"},
 	{
@@ -75,14 +80,14 @@ var placementMistakes = []mistake{
 	{"an inherited token starts again", "rules/placement/restore.go", "return !reported &&", "return false &&"},
 	{"a lost revision proves nothing", "rules/placement/restore.go", "if !lost ||", "if true || !lost ||"},
 	{"an inherited epoch starts again", "coordinator/elections.go", "if t.Starting {", "if false {"},
-	{"an inherited claim keeps its token", "query/claims.go", "v.Terms.Inherited(r.Token)", "false"},
+	{"an inherited claim keeps its token", "query/claims.go", "v.Terms.IsFromEarlierTerm(r.Token)", "false"},
 	{"a term forgets the gaps before it", "state/term.go", "append(slices.Clone(kept), g)", "append(kept[:0:0], g)"},
 	{"a revision lies in a gap", "rules/placement/serve.go", "s.NewestEntry()", "s.Number"},
 	{"breaks with one cause count each", "monitor/breaks.go", "b.sameProcess(own) ||", "true ||"},
 	{
 		"a new config restarts nothing",
 		members,
-		`o.startAfresh("its config has changed")`,
+		"o.restartAfterChange(\"its config has changed\")",
 		"",
 	},
 	{"a new config moves its member", members, "o.revoke(o.Owner.ID,", `o.revoke("",`},
@@ -103,11 +108,11 @@ var placementMistakes = []mistake{
 	{"a preparation outlasts the drain", prepare, ", o.mustLeave(owner):", ":"},
 	{
 		"a failed preparation is repeated at once", prepare,
-		"now.Add(o.Standing().RetryWait(len(o.Standing().Attempts()), 0))", "now",
+		"now.Add(o.FailureStatus().RetryWait(len(o.FailureStatus().FailedAttempts()), 0))", "now",
 	},
 	{
 		"a failed preparation is no mark", prepare,
-		"o.judgeVersion(o.NewConfig && now.Sub(o.Run.ReadyAt) < failures.MinProof)", "",
+		"o.judgeVersion(o.NewConfig && now.Sub(o.Run.ReadyAt) < failures.MinHealthyRun)", "",
 	},
 	{"preparations do not count as moving", "state/placement_table.go", " || x.Preparation != nil) {", ") {"},
 	{"an old token starts with a new config", "rules/placement/serve.go", "case !configOutdated(s, x):", "default:"},
@@ -125,7 +130,7 @@ var placementMistakes = []mistake{
 	{"every measured weight is stored", weights, "weightBand = 1.25", "weightBand = 1.0"},
 	{"idle names weigh nothing", weights, "state.AverageWeight / 20", "1"},
 	{"weights are absolute", weights, "r.mean/total*float64(len(readings))", "r.mean"},
-	{"a new leader forgets the stored weights", weights, "	continueStored(readings)\n", ""},
+	{"a new leader forgets the stored weights", weights, "	seedFromStoredWeights(readings)\n", ""},
 	{"two versions share one unit", weights, "g.version != version", "version == `none`"},
 	{"a paused name counts in the average", weights, " && x.Pause == nil && a.reportedAt.After(cutoff)", ""},
 	{"a weight outlasts its reports", weights, "d.QueueWeight(name, 0)", "_ = name"},
@@ -162,11 +167,11 @@ const (
 var runMistakes = []mistake{
 	{
 		"time alone ends a streak", streak,
-		"Prove(owner.LastSeen,", "Prove(model.Later(owner.LastSeen, o.d.Now),",
+		"ApplyHeartbeat(owner.LastSeen,", "ApplyHeartbeat(model.Later(owner.LastSeen, o.d.Now),",
 	},
-	{"ten seconds always end a streak", "failures/proof.go", "max(proof, 2*run.Lasted)", "MinProof"},
-	{"an unchanged heartbeat ends no streak", "rules/placement/serve.go", " || provesRun(s, now, hb)", ""},
-	{"a process that is back has crashed", ownership, "	o.pardonReturned()\n", ""},
+	{"ten seconds always end a streak", "failures/proof.go", "max(proof, 2*run.Lasted)", "MinHealthyRun"},
+	{"an unchanged heartbeat ends no streak", "rules/placement/serve.go", " || provesRunHealthy(s, now, hb)", ""},
+	{"a process that is back has crashed", ownership, "	o.withdrawFalseCrashes()\n", ""},
 	{
 		"each start ends the alarm", "rules/placement/alarm.go",
 		"finishes) && (!o.Failing() || o.ProgressToken == o.Token)", "finishes)",
@@ -174,7 +179,7 @@ var runMistakes = []mistake{
 	{"one bad run raises the alarm", "failures/history.go", "h.Streak >= 2", "h.Streak >= 1"},
 	{
 		"a bad version gets it again", objections,
-		"forbids: ToRetry, ranks: placing, cost: when(hasTriedVersion)", "forbids: ToRetry, cost: when(hasTriedVersion)",
+		"forbids: ToRetry, ranks: placing, cost: costIf(hasTriedVersion)", "forbids: ToRetry, cost: costIf(hasTriedVersion)",
 	},
 	{"a bad worker gets it again", "rules/choice/attempts.go", "recentAttempts = 3", "recentAttempts = 0"},
 	{
@@ -188,12 +193,12 @@ var runMistakes = []mistake{
 	{"no worker ends a backoff", free, "	o.endBackoffEarly()\n", ""},
 	{
 		"any worker ends a backoff", objections,
-		"forbids: ToRetry, ranks: placing, cost: when(hasTriedVersion)", "ranks: placing, cost: when(hasTriedVersion)",
+		"forbids: ToRetry, ranks: placing, cost: costIf(hasTriedVersion)", "ranks: placing, cost: costIf(hasTriedVersion)",
 	},
 	{"all subscriptions of a crashed worker rest", "failures/poison.go", "h.Blame() != WholeBlame || ", ""},
 	{
 		"no subscription is on trial", objections,
-		"when(hasEnoughSuspects)", "func(*Choice, *state.Peer) int { return 0 }",
+		"costIf(hasEnoughSuspects)", "func(*Choice, *state.Peer) int { return 0 }",
 	},
 	{"a trial never ends", "rules/choice/trial.go", "trialProofs = 3", "trialProofs = 3000"},
 	{
@@ -202,7 +207,7 @@ var runMistakes = []mistake{
 	},
 	{
 		"a run on an old version clears the marks", "failures/proof.go",
-		"s.TriesAgain() && arrived", "s.Marks != nil && arrived",
+		"s.RetriesNewVersion() && arrived", "s.VersionFailures != nil && arrived",
 	},
 	{"balancing ignores kinds", balance, "&& lead > maxLead", "&& lead > maxLead+1000"},
 	{"no subscription moves to make room", "rules/placement/room.go", "&& displace(", "&& false && displace("},
@@ -210,15 +215,15 @@ var runMistakes = []mistake{
 		"a stopping subscription takes no place", "rules/choice/room.go",
 		" || names >= p.Placement.Capacity", " || names < 0",
 	},
-	{"a bad move is no setback", balance, "!reason.Elective()", "true"},
+	{"a bad move is no setback", balance, "!reason.IsOptional()", "true"},
 	{
 		"a crashing machine gets more after each start", "rules/choice/calm.go",
 		"count = max(count, inherited)", "_ = inherited",
 	},
 	{"retries stay in step", "failures/retry.go", "wait - s.jitter(wait/2)", "wait"},
 	{"a recovery wakes no other streak", streak, "o.d.QueueRecovery(o.Group, recovery.Onset)", ""},
-	{"the others wait for the proof after an outage", streak, "\t\to.wakeIfOutageEnded()\n", ""},
-	{"a chance run ends all waits", backoff, "!o.d.Placements.StreakGrewAfter(o.Group, o.Since)", "true"},
+	{"the others wait for the proof after an outage", streak, "\t\to.retryOthersIfOutageEnded()\n", ""},
+	{"a chance run ends all waits", backoff, "!o.d.Placements.AnyFailedAfter(o.Group, o.Since)", "true"},
 	{"every retry is in the journal", "rules/placement/run.go", "End.Bad() && due {", "End.Bad() && (due || true) {"},
 	{
 		"a lone suspect rests without a contrast", "failures/poison.go",
@@ -226,19 +231,29 @@ var runMistakes = []mistake{
 	},
 	{
 		"the most suspected go first", objections,
-		"forbids: ToRun, cost: when(waitsForLessSuspected)", "cost: when(waitsForLessSuspected)",
+		"forbids: ToRun, cost: costIf(waitsForLessSuspected)", "cost: costIf(waitsForLessSuspected)",
 	},
 	{"a lone suspect takes the others down for ever", "failures/poison.go", "h.setSuspects(Bystander)", ""},
-	{"balancing is not woken when a worker is calm", "rules/choice/choice.go", "c.noteEnd(o.end(c, p))", ""},
+	{
+		"balancing is not woken when a worker is calm",
+		"rules/choice/choice.go",
+		"c.scheduleRecheck(o.expiresAt(c, p))",
+		"",
+	},
 	{
 		"balancing moves a failing subscription", "state/placement_table.go",
 		"x.Phase == model.PhaseServing && !x.Failing() {", "x.Phase == model.PhaseServing {",
 	},
-	{"an outage leaves its marks", marks, "\t\tnoteOutage(o.d, r)\n", ""},
+	{"an outage leaves its marks", marks, "\t\trecordOutage(o.d, r)\n", ""},
 	{"a marked subscription never tries again", ownership, "\t\t\to.tryNewVersion()\n", ""},
 	{"every marked subscription tries a failing version", marks, "probed.Probe = o.Subscription", ""},
 	{"the second try waits for a full contrast", "failures/proof.go", "if s.NeedsSecondTry() {", "if false {"},
-	{"a long run is blamed without a contrast", "failures/rollout.go", "case h.lacksContrast(e, bad):", "case false:"},
+	{
+		"a long run is blamed without a contrast",
+		"failures/rollout.go",
+		"case h.lacksComparison(e, bad):",
+		"case false:",
+	},
 	{"each try goes to the bad machine", "rules/choice/choice.go", "c.attempts = x.BadRuns", ""},
 	{"the others still wait after a repair", marks, "\tr.ProbedAt = d.Now.UTC()\n", ""},
 	{
@@ -248,6 +263,6 @@ var runMistakes = []mistake{
 	{"a crashed version starts clean", "rules/placement/rollout.go", "r.LostAt = d.Now.UTC()", ""},
 	{
 		"a failing version ends a wait", objections,
-		"forbids: ToRetry, ranks: placing, cost: when(runsPausedVersion)", "ranks: placing, cost: when(runsPausedVersion)",
+		"forbids: ToRetry, ranks: placing, cost: costIf(runsPausedVersion)", "ranks: placing, cost: costIf(runsPausedVersion)",
 	},
 }

@@ -179,7 +179,7 @@ func TestWhateverHappensRealWorkersHaveOneOwnerAndOneLeader(t *testing.T) {
 func (f *fleet) movesOrProves() bool {
 	s := f.leaderView()
 	for _, x := range s.Placements.All() {
-		if x.Streak > 0 && time.Since(x.Since) < x.Proof()+timeout {
+		if x.Streak > 0 && time.Since(x.Since) < x.TimeToProveHealthy()+timeout {
 			return true
 		}
 	}

@@ -38,7 +38,7 @@ func (f *fleet) restore(b backup) {
 	f.store.leader.set("")
 	f.store.records, f.store.entry, f.store.newest = maps.Clone(b.records), b.entry, b.entry
 	if b.byCommand {
-		gap := state.Gap{LastStored: b.entry, LastSkipped: f.store.highest + 100}
+		gap := state.SkippedRange{LastStored: b.entry, LastSkipped: f.store.highest + 100}
 		if err := state.AddGap(f.store.records, gap, true); err != nil {
 			f.failf("%v", err)
 		}

@@ -179,7 +179,7 @@ func TestTroubleOnlyTheAlarmOfOverloadedSurvivorsNamesCapacity(t *testing.T) {
 			var causes []string
 			for range 20 {
 				w.play(10 * time.Second)
-				for _, alarm := range health.OfGroup(f.leaderView(), time.Now(), "g").Troubles {
+				for _, alarm := range health.OfGroup(f.leaderView(), time.Now(), "g").Problems {
 					causes = append(causes, alarm.Cause)
 				}
 			}

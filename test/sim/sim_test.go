@@ -143,7 +143,7 @@ func (w *world) start() *replica {
 	}
 	r.Coordinator = coordinator.New(coordinator.Options{
 		Store: w.store, Elector: &seat{w: w, r: r}, Limits: model.DefaultLimits(),
-		Rules: rules.Rules{Config: config, Sending: w.sending(r).Sending()},
+		Rules: rules.Rules{Config: config, Sending: w.sending(r).NotifySettings()},
 	})
 	r.hooks = webhook.New(r, w.sending(r))
 	var ctx context.Context

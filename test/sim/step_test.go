@@ -50,7 +50,7 @@ func (f *fleet) stepOf(name string) *state.Step {
 
 func (f *fleet) passWithoutAlarm(length time.Duration) {
 	for end := time.Now().Add(length); time.Now().Before(end); f.pass(time.Second) {
-		require.Empty(f.t, f.healthNow().Troubles)
+		require.Empty(f.t, f.healthNow().Problems)
 	}
 }
 

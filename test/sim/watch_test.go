@@ -168,7 +168,8 @@ func (w *watch) measure() {
 	if loads := w.loads(); len(loads) == 0 || loads[len(loads)-1]-loads[0] > 1+w.sick {
 		w.lastUneven = w.now()
 	}
-	if s := w.leaderView(); w.failingAt == 0 && s.Placements.AnyMarks(s.Rollouts.Current("g"), failures.Failing) {
+	if s := w.leaderView(); w.failingAt == 0 &&
+		s.Placements.AnyVersionFailures(s.Rollouts.Current("g"), failures.Failing) {
 		w.failingAt = w.now()
 	}
 }

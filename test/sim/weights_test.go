@@ -314,7 +314,7 @@ func TestScenarioWeightsEndWithTheReports(t *testing.T) {
 		m.live(9 * time.Minute)
 		assert.Zero(t, m.writes)
 		m.live(3 * time.Minute)
-		assert.False(t, m.stored().Placements.Weighed("g"))
+		assert.False(t, m.stored().Placements.HasWeights("g"))
 		assert.Equal(t, []int{6, 6}, m.loads())
 	})
 }

@@ -18,15 +18,15 @@ const (
 	RecycleEvery = time.Second
 	// afterCrash is how long the other processes may take to stop after the first has crashed. Meanwhile the work seems
 	// to run.
-	afterCrash = time.Second
+	stopTimeoutAfterCrash = time.Second
 	// search is how often the keeper looks for orphaned processes during a stop, unless the end of a child prompts it.
-	search = time.Second
+	orphanScanInterval = time.Second
 	// poll is how often the keeper checks, and kills again, while a program is ending.
-	poll = 20 * time.Millisecond
+	pollInterval = 20 * time.Millisecond
 )
 
 // IsKeeper reports whether this process was started as a keeper. It must then call Main, and exit.
-func IsKeeper() bool { return len(os.Args) == 2 && os.Args[0] == name }
+func IsKeeper() bool { return len(os.Args) == 2 && os.Args[0] == processName }
 
 // Main keeps one program, and returns when that has ended.
 func Main() {
@@ -34,7 +34,7 @@ func Main() {
 	syscall.CloseOnExec(fd)
 	socket := os.NewFile(uintptr(fd), "agent")
 	k := &keeper{
-		reports: gob.NewEncoder(socket), orders: make(chan order), exits: make(chan os.Signal, 1),
+		reports: gob.NewEncoder(socket), orders: make(chan signalRequest), exits: make(chan os.Signal, 1),
 		terminations: make(chan os.Signal, 1),
 	}
 	messages := gob.NewDecoder(socket)
@@ -48,9 +48,9 @@ type keeper struct {
 	spec    Spec
 	reports *gob.Encoder
 	// orders is closed when the agent has died.
-	orders              chan order
+	orders              chan signalRequest
 	exits, terminations chan os.Signal
-	fuse                fuse
+	fuse                deadMansSwitch
 	// stderr is nil without Spec.KeepStderr.
 	stderr *tee
 
@@ -58,7 +58,7 @@ type keeper struct {
 	pid  int
 	exit *Exit
 	// ordered is true once the agent has ordered a stop, or has died.
-	ordered bool
+	stopRequested bool
 	// stopAt and killAt are when the keeper will send these signals, or zero.
 	stopAt, killAt time.Time
 	// sent is the last signal that asked the program to stop, or 0. reached has the process groups that got it.
@@ -70,7 +70,7 @@ type keeper struct {
 func (k *keeper) receive(messages *gob.Decoder) {
 	defer close(k.orders)
 	for {
-		var o order
+		var o signalRequest
 		if messages.Decode(&o) != nil {
 			return
 		}
@@ -116,10 +116,10 @@ func (k *keeper) runOnce(t terminal) report {
 	}
 	k.report(report{Started: k.pid})
 	k.awaitEnd()
-	for k.spec.Recycle && *k.exit == (Exit{}) && !k.ordered {
+	for k.spec.Recycle && *k.exit == (Exit{}) && !k.stopRequested {
 		select {
 		case o, alive := <-k.orders:
-			k.ordered = o.Stop || !alive
+			k.stopRequested = o.Stop || !alive
 		case <-next:
 			return report{}
 		}
@@ -162,26 +162,26 @@ func (k *keeper) awaitEnd() {
 		k.sendDueSignals(now)
 		select {
 		case <-k.exits:
-		case <-k.nextLook():
+		case <-k.nextTimer():
 		case <-k.terminations:
 			k.report(report{Terminated: true})
 		case o, alive := <-k.orders:
 			if !alive {
 				k.orders = nil
-				o = k.orphaned()
+				o = k.onAgentDeath()
 			}
-			k.obey(o)
+			k.handleSignalRequest(o)
 		}
 	}
 }
 
 // nextLook returns a timer if the keeper must act without an event, and nil otherwise.
-func (k *keeper) nextLook() <-chan time.Time {
+func (k *keeper) nextTimer() <-chan time.Time {
 	switch {
 	case k.exit != nil || !k.killAt.IsZero():
-		return time.After(poll)
+		return time.After(pollInterval)
 	case k.sent != 0:
-		return time.After(search)
+		return time.After(orphanScanInterval)
 	}
 	return nil
 }
@@ -192,9 +192,9 @@ func (k *keeper) reap() bool {
 		var status syscall.WaitStatus
 		switch pid, err := syscall.Wait4(-1, &status, syscall.WNOHANG, nil); {
 		case errors.Is(err, syscall.ECHILD):
-			return outlivesChildren(k.pid)
+			return hasSurvivors(k.pid)
 		case pid == 0:
-			if collected || time.Since(k.searchedAt) >= search {
+			if collected || time.Since(k.searchedAt) >= orphanScanInterval {
 				k.signalAdopted()
 			}
 			return true
@@ -209,7 +209,7 @@ func (k *keeper) firstEnded(status syscall.WaitStatus) {
 	if status.Signaled() {
 		k.exit = &Exit{Signal: status.Signal()}
 	}
-	if !k.ordered {
+	if !k.stopRequested {
 		k.stopAt = time.Now().Add(linger)
 	}
 }

@@ -68,7 +68,7 @@ var keepers = struct { //nolint:gochecknoglobals // children and descriptors bel
 // startKeeper leaves the socket at its own descriptor. exec.Cmd.ExtraFiles would overwrite descriptor 3, which the
 // program may expect to inherit.
 func (p *Program) startKeeper(streams Streams) error {
-	adoptOrphans() // those of a keeper that is killed
+	adoptOrphans() // in case a keeper is killed
 	keepers.Lock()
 	defer keepers.Unlock()
 	syscall.ForkLock.RLock()
@@ -82,9 +82,9 @@ func (p *Program) startKeeper(streams Streams) error {
 	}
 	defer syscall.Close(pair[1])           //nolint:errcheck // the keeper has its own copy
 	_ = syscall.SetNonblock(pair[0], true) // without it, each program would occupy a thread
-	p.socket = os.NewFile(uintptr(pair[0]), name)
+	p.socket = os.NewFile(uintptr(pair[0]), processName)
 	p.keeper = &exec.Cmd{
-		Path: executable(), Args: []string{name, strconv.Itoa(pair[1])}, Env: []string{"GOMAXPROCS=1"},
+		Path: executable(), Args: []string{processName, strconv.Itoa(pair[1])}, Env: []string{"GOMAXPROCS=1"},
 		Stdin: streams.In, Stdout: streams.Out, Stderr: streams.Err,
 		SysProcAttr: &syscall.SysProcAttr{Setpgid: true}, // it survives a signal to the agent's group
 	}
@@ -104,7 +104,7 @@ func (p *Program) awaitKeeper() {
 }
 
 // killUnkept kills the descendants that have no keeper any more, and waits until they have ended.
-func killUnkept() {
+func killUnsupervised() {
 	for left := true; left; {
 		left = false
 		keepers.Lock()
@@ -116,7 +116,7 @@ func killUnkept() {
 			}
 		}
 		keepers.Unlock()
-		<-time.After(poll)
+		<-time.After(pollInterval)
 	}
 }
 
@@ -134,15 +134,15 @@ func executable() string {
 func (p *Program) Pid() int { return int(p.pid.Load()) }
 
 // Signal sends a signal to the program's process group.
-func (p *Program) Signal(s syscall.Signal) { p.send(order{Signal: s}) }
+func (p *Program) Signal(s syscall.Signal) { p.send(signalRequest{Signal: s}) }
 
 // Reload sends a signal to the program's first process. Its children may have no handler for it.
-func (p *Program) Reload(s syscall.Signal) { p.send(order{Signal: s, FirstOnly: true}) }
+func (p *Program) Reload(s syscall.Signal) { p.send(signalRequest{Signal: s, FirstOnly: true}) }
 
 // Stop asks the whole program to stop, with the given signal. SIGKILL reaches every process at once.
-func (p *Program) Stop(s syscall.Signal) { p.send(order{Signal: s, Stop: true}) }
+func (p *Program) Stop(s syscall.Signal) { p.send(signalRequest{Signal: s, Stop: true}) }
 
-func (p *Program) send(o order) {
+func (p *Program) send(o signalRequest) {
 	_ = p.orders.Encode(o) // it fails only if the program has ended
 }
 
@@ -157,7 +157,7 @@ func (p *Program) Wait(terminated func()) Exit {
 			p.log.Warn("the program's keeper was killed; killing the program", "pid", p.Pid())
 			_ = syscall.Kill(-p.Pid(), syscall.SIGKILL) // it may have ended
 			_, _ = p.keeper.Process.Wait()              // only then are its children adopted
-			killUnkept()
+			killUnsupervised()
 			return Exit{Signal: syscall.SIGKILL}
 		case r.Ended != nil:
 			return *r.Ended

@@ -6,7 +6,7 @@ import (
 )
 
 // name is the keeper's argv[0]. It lacks "coordsvc", so that pkill -f coordsvc leaves the keeper to clean up.
-const name = "agent-keeper"
+const processName = "agent-keeper"
 
 // Spec describes a program. It is the agent's first message.
 type Spec struct {
@@ -38,7 +38,7 @@ type Exit struct {
 }
 
 // order is a later message of the agent.
-type order struct {
+type signalRequest struct {
 	Signal syscall.Signal
 	// Stop is true if the signal asks the whole program to stop. Otherwise only its process group gets the signal.
 	Stop bool

@@ -7,19 +7,19 @@ import (
 )
 
 // orphaned returns the order that the agent's death stands for.
-func (k *keeper) orphaned() order {
+func (k *keeper) onAgentDeath() signalRequest {
 	k.killWithin(k.spec.AfterAgent)
-	if k.ordered {
-		return order{} // many programs take a second signal for "stop now"
+	if k.stopRequested {
+		return signalRequest{} // many programs take a second signal for "stop now"
 	}
-	return order{Signal: k.spec.StopSignal, Stop: true}
+	return signalRequest{Signal: k.spec.StopSignal, Stop: true}
 }
 
-func (k *keeper) obey(o order) {
+func (k *keeper) handleSignalRequest(o signalRequest) {
 	switch {
 	case o.Signal == syscall.SIGKILL:
 		k.killWithin(0)
-	case o.Stop && !k.ordered && k.sent != 0: // the keeper has just sent that signal itself
+	case o.Stop && !k.stopRequested && k.sent != 0: // the keeper has just sent that signal itself
 	case o.Stop:
 		k.askToStop(o.Signal)
 	case o.FirstOnly && k.exit == nil:
@@ -28,7 +28,7 @@ func (k *keeper) obey(o order) {
 		_ = syscall.Kill(-k.pid, o.Signal) // the group may be empty
 	}
 	if o.Stop {
-		k.ordered = true
+		k.stopRequested = true
 		k.stopAt = time.Time{}
 	}
 }
@@ -46,9 +46,9 @@ func (k *keeper) sendDueSignals(now time.Time) {
 		k.stopAt = time.Time{}
 		k.report(report{Leftovers: true})
 		k.askToStop(k.spec.StopSignal)
-		k.killWithin(k.graceOfLeftovers())
+		k.killWithin(k.leftoverGracePeriod())
 	}
-	if isDue(k.killAt, time.Now()) { // again and again, because a process may have forked meanwhile
+	if isDue(k.killAt, time.Now()) { // repeatedly, because a process may have forked meanwhile
 		_ = syscall.Kill(-k.pid, syscall.SIGKILL) // the group may be empty
 		for _, p := range descendants() {
 			_ = syscall.Kill(p.pid, syscall.SIGKILL) // it may have ended
@@ -57,11 +57,11 @@ func (k *keeper) sendDueSignals(now time.Time) {
 }
 
 // graceOfLeftovers is how long the other processes may take to stop after the first has ended by itself.
-func (k *keeper) graceOfLeftovers() time.Duration {
+func (k *keeper) leftoverGracePeriod() time.Duration {
 	if *k.exit == (Exit{}) || k.exit.Signal == syscall.SIGTERM || k.exit.Signal == syscall.SIGINT {
 		return k.spec.DrainTimeout
 	}
-	return min(afterCrash, k.spec.DrainTimeout)
+	return min(stopTimeoutAfterCrash, k.spec.DrainTimeout)
 }
 
 // askToStop signals the program's process group, and the groups of orphaned descendants. A process in another group is

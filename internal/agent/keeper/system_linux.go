@@ -15,12 +15,12 @@ func adoptOrphans() { _ = unix.Prctl(unix.PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0) } 
 // fuse makes the kernel signal a process group when this process dies, as when the agent and the keeper are killed
 // together. It is a pipe with O_ASYNC: closing either end signals the owner of the other. The parent-death signal would
 // reach only the first process, and is cleared when that changes its user.
-type fuse struct {
+type deadMansSwitch struct {
 	ends  [2]int
 	ready bool
 }
 
-func (f *fuse) arm(group int, s syscall.Signal) {
+func (f *deadMansSwitch) arm(group int, s syscall.Signal) {
 	f.ready = f.ready || unix.Pipe2(f.ends[:], unix.O_CLOEXEC) == nil
 	if !f.ready {
 		return
@@ -33,7 +33,7 @@ func (f *fuse) arm(group int, s syscall.Signal) {
 	}
 }
 
-func (f *fuse) disarm() {
+func (f *deadMansSwitch) disarm() {
 	if f.ready {
 		for _, end := range f.ends {
 			_, _ = unix.FcntlInt(uintptr(end), unix.F_SETFL, 0) // it cannot fail on an open pipe
@@ -42,7 +42,7 @@ func (f *fuse) disarm() {
 }
 
 // outlivesChildren is false, because a subreaper without children has no descendants.
-func outlivesChildren(int) bool { return false }
+func hasSurvivors(int) bool { return false }
 
 // descendants returns this process's descendants, parents before their children.
 func descendants() (found []process) {
@@ -53,7 +53,7 @@ func descendants() (found []process) {
 	all, _ := procfs.AllProcs()
 	children := map[int][]procfs.ProcStat{}
 	for _, p := range all {
-		if stat, err := p.Stat(); err == nil { // else it has ended
+		if stat, err := p.Stat(); err == nil { // otherwise the process has exited
 			children[stat.PPID] = append(children[stat.PPID], stat)
 		}
 	}
@@ -61,7 +61,7 @@ func descendants() (found []process) {
 		for _, p := range children[parent] {
 			found = append(found, process{pid: p.PID, parent: parent, group: p.PGRP, top: cmp.Or(top, p.PID)})
 		}
-		delete(children, parent) // a reused number must not make a cycle
+		delete(children, parent) // a reused pid must not create a cycle
 	}
 	add(self.PID, 0)
 	for i := 0; i < len(found); i++ { //nolint:intrange // the list grows

@@ -6,13 +6,13 @@ import "syscall"
 
 func adoptOrphans() {}
 
-type fuse struct{}
+type deadMansSwitch struct{}
 
-func (fuse) arm(int, syscall.Signal) {}
+func (deadMansSwitch) arm(int, syscall.Signal) {}
 
-func (fuse) disarm() {}
+func (deadMansSwitch) disarm() {}
 
 // outlivesChildren reports whether the program's process group still has a member.
-func outlivesChildren(group int) bool { return syscall.Kill(-group, 0) == nil }
+func hasSurvivors(group int) bool { return syscall.Kill(-group, 0) == nil }
 
 func descendants() []process { return nil }

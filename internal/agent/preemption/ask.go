@@ -18,7 +18,7 @@ const (
 )
 
 // transport uses no proxy, because the proxy's metadata would describe another machine.
-func transport(o *Options) *http.Transport {
+func newTransport(o *Options) *http.Transport {
 	dial := o.dial
 	if dial == nil {
 		dial = (&net.Dialer{Timeout: connectTimeout}).DialContext
@@ -31,7 +31,7 @@ func transport(o *Options) *http.Transport {
 func noRedirect(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
 
 // asker asks one metadata service.
-type asker struct {
+type metadataClient struct {
 	base string
 	http *http.Client
 }
@@ -48,7 +48,9 @@ type reply struct {
 // header is one of a request.
 type header struct{ name, value string }
 
-func (a *asker) ask(ctx context.Context, within time.Duration, method, path string, headers ...header) (*reply, error) {
+func (a *metadataClient) do(
+	ctx context.Context, within time.Duration, method, path string, headers ...header,
+) (*reply, error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, within, fmt.Errorf("no answer within %s", within))
 	defer cancel()
 	req, err := http.NewRequestWithContext(ctx, method, a.base+path, http.NoBody)

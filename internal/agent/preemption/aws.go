@@ -23,7 +23,7 @@ const (
 
 // aws asks EC2's instance metadata service, version 2.
 type aws struct {
-	ask              *asker
+	ask              *metadataClient
 	drainOnRebalance bool
 	logger           *slog.Logger
 
@@ -76,7 +76,7 @@ func (a *aws) pollRecommendation(ctx context.Context) (*Notice, error) {
 		return &Notice{Cloud: AWS, What: "rebalance recommendation"}, nil
 	}
 	// A recommendation may be renewed all the time.
-	if a.recommended != recommendation.NoticeTime && (a.logged.IsZero() || time.Since(a.logged) >= remind) {
+	if a.recommended != recommendation.NoticeTime && (a.logged.IsZero() || time.Since(a.logged) >= logInterval) {
 		a.recommended = recommendation.NoticeTime
 		a.logged = time.Now()
 		a.logger.Warn("the spot instance is likely to be interrupted soon; with --drain-on-rebalance the program would be stopped now",
@@ -109,11 +109,11 @@ func (a *aws) getOnce(ctx context.Context, path string) (*reply, error) {
 			return nil, err
 		}
 	}
-	return a.ask.ask(ctx, responseTimeout, http.MethodGet, path, header{awsTokenHeader, a.token})
+	return a.ask.do(ctx, responseTimeout, http.MethodGet, path, header{awsTokenHeader, a.token})
 }
 
 func (a *aws) newToken(ctx context.Context) error {
-	r, err := a.ask.ask(ctx, responseTimeout, http.MethodPut, awsToken, header{
+	r, err := a.ask.do(ctx, responseTimeout, http.MethodPut, awsToken, header{
 		awsTTLHeader, strconv.Itoa(int(awsTTL.Seconds())),
 	})
 	if err != nil {

@@ -18,7 +18,7 @@ const (
 // azure asks for the scheduled events of the virtual machine. It never starts (acknowledges) one: that would cut the
 // notice short, and for every machine that is in the event.
 type azure struct {
-	ask   *asker
+	ask   *metadataClient
 	asked bool
 }
 
@@ -36,7 +36,7 @@ func (a *azure) poll(ctx context.Context) (*Notice, error) {
 		return nil, fmt.Errorf(`%s: %.80q is not JSON such as {"DocumentIncarnation": 1, "Events": []}`, azureEvents,
 			r.body)
 	}
-	if !slices.ContainsFunc(document.Events, azureEvent.takesAway) {
+	if !slices.ContainsFunc(document.Events, azureEvent.removesMachine) {
 		return nil, nil
 	}
 	// Events of all machines of a scale set or availability set come in.
@@ -55,8 +55,10 @@ type azureEvent struct {
 	NotBefore string
 }
 
-// takesAway reports whether an event removes its machines. The types Freeze, Reboot and Redeploy do not.
-func (e azureEvent) takesAway() bool { return e.EventType == "Preempt" || e.EventType == "Terminate" }
+// removesMachine reports whether an event removes its machines. The types Freeze, Reboot and Redeploy do not.
+func (e azureEvent) removesMachine() bool {
+	return e.EventType == "Preempt" || e.EventType == "Terminate"
+}
 
 func (e azureEvent) concerns(name string) bool {
 	return slices.ContainsFunc(e.Resources, func(r string) bool { return strings.EqualFold(r, name) })
@@ -66,7 +68,7 @@ func (e azureEvent) concerns(name string) bool {
 func soonest(events []azureEvent, name string, now time.Time) (*Notice, error) {
 	var first *Notice
 	for _, e := range events {
-		if !e.takesAway() || !e.concerns(name) {
+		if !e.removesMachine() || !e.concerns(name) {
 			continue
 		}
 		at := now
@@ -91,7 +93,7 @@ func (a *azure) get(ctx context.Context, path string) (*reply, error) {
 		within = 150 * time.Second
 		a.asked = true
 	}
-	r, err := a.ask.ask(ctx, within, http.MethodGet, path, header{"Metadata", "true"})
+	r, err := a.ask.do(ctx, within, http.MethodGet, path, header{"Metadata", "true"})
 	if err == nil && (r.status != http.StatusOK || r.body == "") {
 		err = r.unexpected(path)
 	}

@@ -19,7 +19,7 @@ const (
 
 // gcp waits at Compute Engine's metadata server until it changes its mind.
 type gcp struct {
-	ask *asker
+	ask *metadataClient
 	// seen is the ETag of the newest response. With it, the next request waits for a change.
 	seen string
 }
@@ -37,10 +37,10 @@ func (g *gcp) poll(ctx context.Context) (*Notice, error) {
 		path += "?" + wait.Encode()
 		within = gcpPoll + responseTimeout
 	}
-	r, err := g.ask.ask(ctx, within, http.MethodGet, path, header{"Metadata-Flavor", "Google"})
+	r, err := g.ask.do(ctx, within, http.MethodGet, path, header{"Metadata-Flavor", "Google"})
 	switch {
 	case err != nil:
-		g.seen = "" // whether it is there at all is found out soon, not after a minute
+		g.seen = "" // the next request then checks the server at once, without a long poll
 		return nil, err
 	case r.status == http.StatusNotFound && r.header.Get("Metadata-Flavor") == "Google":
 		g.seen = ""

@@ -61,13 +61,13 @@ func (o *Options) Validate() error {
 }
 
 // everywhere is the link-local address that all three metadata services have. It works without DNS.
-const everywhere = "http://169.254.169.254"
+const linkLocalURL = "http://169.254.169.254"
 
 func (o *Options) base() string {
 	if o.Endpoint != "" {
 		return strings.TrimRight(o.Endpoint, "/")
 	}
-	return everywhere
+	return linkLocalURL
 }
 
 // Notice says that the machine is about to be taken away.
@@ -80,7 +80,7 @@ type Notice struct {
 
 // least is the time that is assumed if the cloud's deadline has already passed, so that a last notification can still
 // be sent.
-const least = time.Second
+const minNotice = time.Second
 
 // until is the time from now to at, both on the metadata service's clock.
-func until(at, now time.Time) time.Duration { return max(least, at.Sub(now)) }
+func until(at, now time.Time) time.Duration { return max(minNotice, at.Sub(now)) }

@@ -313,7 +313,7 @@ func TestWatch_AServiceInTroubleIsAskedSeldomAndHeardWhenItRecovers(t *testing.T
 // What a proxy would answer is about another machine.
 func TestWatch_NoProxyIsAsked(t *testing.T) {
 	t.Setenv("HTTP_PROXY", "http://127.0.0.1:1")
-	assert.Nil(t, transport(&Options{}).Proxy)
+	assert.Nil(t, newTransport(&Options{}).Proxy)
 }
 
 func TestWatch_AServiceThatIsNotThereEndsWithItsContext(t *testing.T) {

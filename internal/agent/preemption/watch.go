@@ -11,9 +11,9 @@ import (
 
 const (
 	// longestPause is between two questions to a service that fails: of the shortest window, 30 s, enough must be left.
-	longestPause = 10 * time.Second
+	maxRetryDelay = 10 * time.Second
 	// remind is how often trouble is logged.
-	remind = 10 * time.Minute
+	logInterval = 10 * time.Minute
 )
 
 // source is a cloud's metadata service.
@@ -28,8 +28,8 @@ type source interface {
 func Watch(ctx context.Context, o Options, notify func(Notice)) {
 	var all sync.WaitGroup
 	for _, cloud := range o.Clouds {
-		transport := transport(&o)
-		ask := &asker{base: o.base(), http: &http.Client{Transport: transport, CheckRedirect: noRedirect}}
+		transport := newTransport(&o)
+		ask := &metadataClient{base: o.base(), http: &http.Client{Transport: transport, CheckRedirect: noRedirect}}
 		all.Go(func() {
 			defer transport.CloseIdleConnections()
 			w := &watcher{opts: &o, cloud: cloud, source: sourceOf(cloud, &o, ask)}
@@ -41,7 +41,7 @@ func Watch(ctx context.Context, o Options, notify func(Notice)) {
 	all.Wait()
 }
 
-func sourceOf(cloud string, o *Options, ask *asker) source {
+func sourceOf(cloud string, o *Options, ask *metadataClient) source {
 	switch cloud {
 	case AWS:
 		return &aws{ask: ask, drainOnRebalance: o.Rebalance, logger: o.Logger}
@@ -58,7 +58,7 @@ type watcher struct {
 	cloud  string
 	source source
 	// complained is when an error was last logged, so that a flapping metadata service does not flood the log.
-	complained time.Time
+	lastLogged time.Time
 }
 
 // watch polls until there is a notice. It returns nil if ctx ends first.
@@ -66,8 +66,8 @@ func (w *watcher) watch(ctx context.Context) *Notice {
 	timer := time.NewTimer(0)
 	defer timer.Stop()
 	retry := &backoff.ExponentialBackOff{
-		InitialInterval: min(w.source.pause(), longestPause), RandomizationFactor: 0.2, Multiplier: 2,
-		MaxInterval: longestPause,
+		InitialInterval: min(w.source.pause(), maxRetryDelay), RandomizationFactor: 0.2, Multiplier: 2,
+		MaxInterval: maxRetryDelay,
 	}
 	retry.Reset()
 	for {
@@ -83,8 +83,8 @@ func (w *watcher) watch(ctx context.Context) *Notice {
 		case notice != nil:
 			return notice
 		case err != nil:
-			wait := min(retry.NextBackOff(), longestPause)
-			w.complain(err)
+			wait := min(retry.NextBackOff(), maxRetryDelay)
+			w.logError(err)
 			timer.Reset(wait)
 		default:
 			retry.Reset()
@@ -93,9 +93,9 @@ func (w *watcher) watch(ctx context.Context) *Notice {
 	}
 }
 
-func (w *watcher) complain(err error) {
-	if now := time.Now(); w.complained.IsZero() || now.Sub(w.complained) >= remind {
-		w.complained = now
+func (w *watcher) logError(err error) {
+	if now := time.Now(); w.lastLogged.IsZero() || now.Sub(w.lastLogged) >= logInterval {
+		w.lastLogged = now
 		w.opts.Logger.Warn("cannot poll the cloud's metadata service for preemption notices; the program keeps running",
 			"cloud", w.cloud, "error", err)
 	}

@@ -72,7 +72,7 @@ type components struct {
 }
 
 // target returns what a reference names, or else the value itself.
-func target[T any](value *T, ref string, among map[string]*T) *T {
+func deref[T any](value *T, ref string, among map[string]*T) *T {
 	if found := among[path.Base(ref)]; found != nil {
 		return found
 	}
@@ -82,7 +82,7 @@ func target[T any](value *T, ref string, among map[string]*T) *T {
 // resolveCall replaces each reference in a call by what it names.
 func (all *components) resolveCall(call *Call) {
 	for i, p := range call.Parameters {
-		p = target(p, p.Ref, all.Parameters)
+		p = deref(p, p.Ref, all.Parameters)
 		p.Schema = all.resolve(p.Schema)
 		call.Parameters[i] = p
 	}
@@ -96,7 +96,7 @@ func (all *components) resolveBody(b *Body, among map[string]*Body) *Body {
 	if b == nil {
 		return nil
 	}
-	b = target(b, b.Ref, among)
+	b = deref(b, b.Ref, among)
 	for kind, content := range b.Content {
 		content.Schema = all.resolve(content.Schema)
 		b.Content[kind] = content
@@ -109,7 +109,7 @@ func (all *components) resolve(s *Schema) *Schema {
 	if s == nil {
 		return nil
 	}
-	s = target(s, s.Ref, all.Schemas)
+	s = deref(s, s.Ref, all.Schemas)
 	s.Items = all.resolve(s.Items)
 	for key, property := range s.Properties {
 		s.Properties[key] = all.resolve(property)

@@ -35,7 +35,7 @@ type Options struct {
 // Budget compares what the process needs with its limit. It is safe for concurrent use.
 type Budget struct {
 	opts    Options
-	sources []*source
+	sources []*limitSource
 	// limit is 0 if there is none.
 	limit  atomic.Int64
 	needed func() int64
@@ -53,7 +53,7 @@ func New(ctx context.Context, o Options) *Budget {
 }
 
 func (b *Budget) readLimit(ctx context.Context) {
-	least := &source{}
+	least := &limitSource{}
 	for _, s := range b.sources {
 		limit, err := s.read(ctx)
 		if err == nil {
@@ -111,7 +111,7 @@ func (b *Budget) Run(ctx context.Context) {
 			if b.exceeds(workersUpTo) {
 				b.opts.Logger.Warn("memory is short; refusing new workers of the largest groups",
 					"limit_mib", b.limit.Load()>>20)
-				runtime.GC() // an idle process would learn only after minutes that its workers have left
+				runtime.GC() // otherwise an idle process would not notice for minutes that memory has been freed
 			}
 		case <-paces:
 			if b.opts.Getenv("GOGC") == "" {

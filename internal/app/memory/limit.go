@@ -19,7 +19,7 @@ import (
 )
 
 // source is one place that may name a limit. The smallest limit counts.
-type source struct {
+type limitSource struct {
 	name string
 	// read returns bytes, or 0 for no limit.
 	read func(context.Context) (int64, error)
@@ -29,11 +29,13 @@ type source struct {
 	failing bool
 }
 
-func sources(o Options) []*source {
+func sources(o Options) []*limitSource {
 	if o.Limit > 0 {
-		return []*source{{name: "--max-memory", read: func(context.Context) (int64, error) { return o.Limit, nil }}}
+		return []*limitSource{
+			{name: "--max-memory", read: func(context.Context) (int64, error) { return o.Limit, nil }},
+		}
 	}
-	return []*source{
+	return []*limitSource{
 		{name: "cgroup", read: cgroupMax},
 		{name: "memory.high", read: func(context.Context) (int64, error) { return cgroupHigh(os.DirFS("/")) }},
 		{name: "ECS task", read: (&ecsTask{url: o.Getenv("ECS_CONTAINER_METADATA_URI_V4")}).limit},

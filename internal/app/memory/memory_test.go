@@ -25,7 +25,7 @@ func TestBudget_RefusesWorkersBeforeItIsExhausted(t *testing.T) {
 	} {
 		b.needed = func() int64 { return c.needed }
 		assert.Equal(t, c.connections, !b.Exhausted(), c.needed)
-		assert.Equal(t, c.worker, !b.Use().Short(), c.needed)
+		assert.Equal(t, c.worker, !b.Use().IsLow(), c.needed)
 	}
 }
 

@@ -68,7 +68,7 @@ func (p *pacer) next(u usage, threshold int64) (percent int, burstEnded bool) {
 	atRest := growth < limit/2
 	burstEnded = p.grown && atRest
 	p.grown = u.live > minGrowth && (growth == limit || p.grown && !atRest)
-	if threshold > 0 { // only a collection shows what is live, so one must run before the threshold is far behind
+	if threshold > 0 {
 		growth = min(growth, max(threshold-u.needed(), threshold/10))
 	}
 	const step = 10 // each change stops the world

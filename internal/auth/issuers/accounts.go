@@ -8,7 +8,7 @@ import (
 )
 
 // admitAccount maps a token of the cluster to one of the file's service_accounts.
-func (s *Source) admitAccount(file *auth.Tokens, t *token) (auth.Principal, error) {
+func (s *Source) authenticateAccount(file *auth.Tokens, t *token) (auth.Principal, error) {
 	name := auth.AccountName(t.claims.text("kubernetes.io.namespace"),
 		t.claims.text("kubernetes.io.serviceaccount.name"))
 	pod := t.claims.text("kubernetes.io.pod.name")

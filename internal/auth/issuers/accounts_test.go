@@ -83,7 +83,7 @@ func TestIdentifyFollowsARotationOfKeys(t *testing.T) {
 		assert.True(t, r.accepts(second), "a new key is read at once")
 		assert.False(t, r.accepts(first))
 		r.with(func() { r.key = newKey(t, "third") })
-		pass(refreshEvery + lookEvery)
+		pass(refreshEvery + minFetchInterval)
 		assert.False(t, r.accepts(second), "a withdrawn key ends its cached tokens")
 	})
 }
@@ -130,7 +130,7 @@ func TestIdentifyAsksTheClustersIssuerForAKeyThatTheAPIServerLacks(t *testing.T)
 		token := r.sign(r.public, nil)
 		assert.True(t, r.accepts(token))
 		r.with(func() { r.public = newKey(t, "next week's") })
-		pass(refreshEvery + lookEvery)
+		pass(refreshEvery + minFetchInterval)
 		assert.False(t, r.accepts(token))
 	})
 }

@@ -23,7 +23,7 @@ func (c *claims) UnmarshalJSON(text []byte) error {
 
 // values returns a claim as texts. Dots lead into objects, as in realm_access.roles. A name may have dots too.
 func (c claims) values(path string) (texts []string) {
-	if path == "email" && c.text("email_verified") == "false" { // the caller may have made it up
+	if path == "email" && c.text("email_verified") == "false" { // an unverified address proves nothing
 		return nil
 	}
 	for name, value := range c {

@@ -19,7 +19,7 @@ func (s *Source) match(file *auth.Tokens, t *token) (matched []auth.Identity, _ 
 		audience := cmp.Or(id.Audience, s.opts.Provider.ClientID)
 		switch {
 		case cmp.Or(id.Issuer, s.opts.Provider.Issuer) != auth.IssuerName(t.Issuer):
-		case !t.isFor(audience, &id):
+		case !t.matchesAudience(audience, &id):
 			otherAudiences = append(otherAudiences, audience)
 		case t.claims.satisfy(id.Claims):
 			matched = append(matched, id)
@@ -39,12 +39,12 @@ func (s *Source) match(file *auth.Tokens, t *token) (matched []auth.Identity, _ 
 	for _, path := range slices.Compact(compared) {
 		fmt.Fprintf(&found, "; its claim %s is %q", path, t.claims.values(path))
 	}
-	return nil, fmt.Errorf("%s is not among the token file's identities%.1000s; %.600s", s.nameOf(t), &found,
+	return nil, fmt.Errorf("%s is not among the token file's identities%.1000s; %.600s", s.principalName(t), &found,
 		t.claims.describe())
 }
 
 // isFor accepts a token without an audience, like Cognito's for machines, only if the entry names its client.
-func (t *token) isFor(audience string, id *auth.Identity) bool {
+func (t *token) matchesAudience(audience string, id *auth.Identity) bool {
 	if len(t.Audience) == 0 {
 		return id.Claims["client_id"] != nil && t.claims.text("client_id") == audience
 	}
@@ -56,7 +56,7 @@ func (s *Source) warnOfUnverified(t *token, matched []auth.Identity) {
 	if i >= 0 && t.claims.text("email_verified") != "true" {
 		s.logUnverified.Do(func() {
 			s.opts.Logger.Warn("identity matched an unverified address; add email_verified: true to its claims",
-				"principal", s.nameOf(t), "identity", matched[i].Name)
+				"principal", s.principalName(t), "identity", matched[i].Name)
 		})
 	}
 }
@@ -66,7 +66,7 @@ func wrongAudience(t *token, want string) error {
 }
 
 // nameOf begins with the issuer, so that no caller can choose the name of a token, or of another issuer's caller.
-func (s *Source) nameOf(t *token) string {
+func (s *Source) principalName(t *token) string {
 	issuer := "oidc"
 	if name := auth.IssuerName(t.Issuer); name != s.opts.Provider.Issuer {
 		_, issuer, _ = strings.Cut(name, "://")

@@ -14,7 +14,7 @@ const (
 	refreshEvery = 5 * time.Minute
 	retryEvery   = 5 * time.Second
 	// lookEvery is the shortest pause between two reads, however many unknown keys callers name.
-	lookEvery = time.Second
+	minFetchInterval = time.Second
 	// keyWait is how long a request waits for a key that is not known yet.
 	keyWait = 3 * time.Second
 )
@@ -39,7 +39,7 @@ type issuer struct {
 // run reads the keys when a request waits for them, and regularly while they are needed.
 func (i *issuer) run(ctx context.Context, needed func() bool) {
 	var due time.Time
-	for look := time.Tick(lookEvery); ctx.Err() == nil; {
+	for look := time.Tick(minFetchInterval); ctx.Err() == nil; {
 		waiting := i.takeWaiting()
 		if waiting != nil || needed() && !time.Now().Before(due) {
 			pause := refreshEvery

@@ -99,7 +99,7 @@ func (s *Source) FinishLogin(w http.ResponseWriter, r *http.Request, callback st
 	if err != nil {
 		return "", next, err
 	}
-	id, err = s.sessionID(s.nameOf(t), matched)
+	id, err = s.sessionID(s.principalName(t), matched)
 	return id, next, err
 }
 

@@ -57,11 +57,11 @@ type Source struct {
 	mu sync.RWMutex
 	// listed has the provider and the issuers of the file, by their auth.IssuerName.
 	listed   map[string]*issuer
-	verified map[[sha256.Size]byte]admission
+	verified map[[sha256.Size]byte]verifiedToken
 }
 
 // admission is the result of checking a token. It holds as long as the file and the keys are the same.
-type admission struct {
+type verifiedToken struct {
 	principal auth.Principal
 	expires   time.Time
 	file      *auth.Tokens
@@ -76,7 +76,7 @@ func New(o Options) *Source {
 	}
 	s := &Source{
 		File: o.File, opts: o, client: &http.Client{Transport: guardedTransport{o.Transport}, Timeout: requestTimeout},
-		listed: map[string]*issuer{}, verified: map[[sha256.Size]byte]admission{},
+		listed: map[string]*issuer{}, verified: map[[sha256.Size]byte]verifiedToken{},
 		logRefusal: rate.Sometimes{Interval: time.Second}, logUnverified: rate.Sometimes{Interval: time.Second},
 	}
 	s.apiServer = s.newIssuer("API server", s.discoverAtAPIServer)
@@ -118,7 +118,7 @@ func (s *Source) runListed(ctx context.Context) {
 		})
 	}
 	tidy := time.Tick(refreshEvery)
-	for look := time.Tick(lookEvery); ctx.Err() == nil; {
+	for look := time.Tick(minFetchInterval); ctx.Err() == nil; {
 		names := s.listedNames()
 		for _, name := range names {
 			if stops[name] == nil {
@@ -202,7 +202,7 @@ func (s *Source) Identify(token string) (auth.Principal, error) {
 	if a.file == s.Tokens() && a.keys == a.issuer.keys.Load() && time.Now().Before(a.expires) {
 		return a.principal, nil
 	}
-	a, err := s.admit(token)
+	a, err := s.authenticate(token)
 	if err != nil {
 		s.logRefusal.Do(func() { s.opts.Logger.Warn("issuer's token refused", slog.Any("reason", err)) })
 		return auth.Principal{}, err
@@ -215,19 +215,19 @@ func (s *Source) Identify(token string) (auth.Principal, error) {
 	return a.principal, nil
 }
 
-func (s *Source) admit(text string) (admission, error) {
+func (s *Source) authenticate(text string) (verifiedToken, error) {
 	t, err := s.verify(text)
 	if err != nil {
-		return admission{}, err
+		return verifiedToken{}, err
 	}
-	a := admission{expires: t.Expiry, file: s.Tokens(), signer: t.signer}
+	a := verifiedToken{expires: t.Expiry, file: s.Tokens(), signer: t.signer}
 	if t.ofCluster {
-		if a.principal, err = s.admitAccount(a.file, t); err == nil || !t.ofListed {
+		if a.principal, err = s.authenticateAccount(a.file, t); err == nil || !t.ofListed {
 			return a, err
 		}
 	}
 	matched, err := s.match(a.file, t)
-	a.principal = a.file.PrincipalOf(s.nameOf(t), matched)
+	a.principal = a.file.PrincipalOf(s.principalName(t), matched)
 	return a, err
 }
 
@@ -235,5 +235,5 @@ func (s *Source) forgetExpired() {
 	now := time.Now()
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	maps.DeleteFunc(s.verified, func(_ [sha256.Size]byte, a admission) bool { return now.After(a.expires) })
+	maps.DeleteFunc(s.verified, func(_ [sha256.Size]byte, a verifiedToken) bool { return now.After(a.expires) })
 }

@@ -18,7 +18,7 @@ type KeyStore interface {
 const (
 	storeEvery = 5 * time.Second
 	// maxStored fits into a ledger entry of every store. It is about a hundred keys.
-	maxStored = 48 << 10
+	maxStoredBytes = 48 << 10
 )
 
 // storedKeys has the key sets by the names of their sources.
@@ -42,7 +42,7 @@ func (s *Source) storeKeys(ctx context.Context) {
 			continue
 		}
 		if present := s.encodeKeys(); !bytes.Equal(present, stored) {
-			_ = s.opts.Store.StoreIssuerKeys(ctx, present) // the store reports its own trouble, and this repeats
+			_ = s.opts.Store.StoreIssuerKeys(ctx, present) // the store logs its own errors, and the next round retries
 		}
 	}
 }
@@ -64,7 +64,7 @@ func (s *Source) encodeKeys() (text []byte) {
 			continue
 		}
 		sets[i.name] = keys
-		if longer, err := json.Marshal(sets); err == nil && len(longer) <= maxStored {
+		if longer, err := json.Marshal(sets); err == nil && len(longer) <= maxStoredBytes {
 			text = longer
 		} else {
 			delete(sets, i.name)

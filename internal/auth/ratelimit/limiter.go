@@ -20,7 +20,7 @@ const (
 	// instanceRate is the least that an instance gets for each of its calls.
 	instanceRate = 10
 	// heldRate is higher, because a worker sends its next held heartbeat after each change of its subscriptions.
-	heldRate = 200
+	longPollRate = 200
 	// newInstances is how many unknown instances of one caller may start at once.
 	newInstances = 1000
 	// An address may fail to sign in failureBurst times at once, and then once a second.
@@ -43,7 +43,7 @@ type Limiter struct {
 	began time.Time
 	seed  maphash.Seed
 	// twicePace is twice the documented number of heartbeats in a second.
-	twicePace int
+	heartbeatRate int
 
 	callers, instances, failures *budgets
 	warnings                     xrate.Sometimes
@@ -57,8 +57,8 @@ func New(o Options) *Limiter {
 	o.Logger = cmp.Or(o.Logger, slog.New(slog.DiscardHandler))
 	return &Limiter{
 		opts: o, began: o.Now(), seed: maphash.MakeSeed(),
-		twicePace: int(6 * time.Second / cmp.Or(o.HeartbeatTimeout, time.Minute)),
-		callers:   newBudgets(), instances: newBudgets(), failures: newBudgets(),
+		heartbeatRate: int(6 * time.Second / cmp.Or(o.HeartbeatTimeout, time.Minute)),
+		callers:       newBudgets(), instances: newBudgets(), failures: newBudgets(),
 		warnings: xrate.Sometimes{Interval: 10 * time.Second},
 	}
 }
@@ -113,7 +113,7 @@ func (l *Limiter) take(from *budgets, k key, r rate) time.Duration {
 }
 
 // Limits reports whether a request's caller has a limit.
-func (l *Limiter) Limits(r *http.Request) bool {
+func (l *Limiter) IsLimited(r *http.Request) bool {
 	_, perSecond := l.callerOf(r)
 	return perSecond > 0
 }
@@ -145,9 +145,9 @@ func (l *Limiter) Worker(r *http.Request, call Instance, known func() bool) *Err
 			return l.refuse(r, wait, fmt.Sprintf("The rate limit is %d new instances a second.", perSecond))
 		}
 	}
-	own := max(perSecond, instanceRate, l.twicePace)
+	own := max(perSecond, instanceRate, l.heartbeatRate)
 	if call.Held {
-		own = max(own, heldRate)
+		own = max(own, longPollRate)
 	}
 	if wait := l.take(l.instances, k, rate{own, own}); wait > 0 {
 		return l.refuse(r, wait, fmt.Sprintf("The rate limit of one instance is %d such requests a second.", own))
@@ -165,7 +165,7 @@ func (l *Limiter) FailedSignIn(r *http.Request) *Error {
 }
 
 // Stranger is FailedSignIn for a program's request. Without a general limit, such requests always get 401.
-func (l *Limiter) Stranger(r *http.Request) *Error {
+func (l *Limiter) Unauthenticated(r *http.Request) *Error {
 	if l.opts.PerSecond == 0 {
 		return nil
 	}

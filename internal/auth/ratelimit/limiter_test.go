@@ -117,7 +117,11 @@ func TestWorker_LimitsBusyLoopsAndChangingIDs(t *testing.T) {
 	l := newRig(3)
 	r := as(t, "fleet", 0)
 	assert.Equal(t, instanceRate, admitted(func(int) *Error { return l.Worker(r, Instance{ID: "w"}, known) }))
-	assert.Equal(t, heldRate, admitted(func(int) *Error { return l.Worker(r, Instance{ID: "w", Held: true}, known) }))
+	assert.Equal(
+		t,
+		longPollRate,
+		admitted(func(int) *Error { return l.Worker(r, Instance{ID: "w", Held: true}, known) }),
+	)
 	assert.Equal(t, newInstances,
 		admitted(func(i int) *Error { return l.Worker(r, Instance{ID: strconv.Itoa(i)}, unknown) }))
 	assert.Nil(t, l.Worker(as(t, "other", 0), Instance{ID: "w"}, known), "another token cannot spend a worker's budget")
@@ -127,10 +131,10 @@ func TestFailedSignIn_LimitsProgramsOnlyWithAGeneralLimit(t *testing.T) {
 	t.Parallel()
 	r := from("192.0.2.1:1")
 	off, on := newRig(0), newRig(100)
-	assert.Equal(t, 2000, admitted(func(int) *Error { return off.Stranger(r) }))
+	assert.Equal(t, 2000, admitted(func(int) *Error { return off.Unauthenticated(r) }))
 	assert.Equal(t, failureBurst, admitted(func(int) *Error { return off.FailedSignIn(r) }))
-	assert.Equal(t, failureBurst, admitted(func(int) *Error { return on.Stranger(r) }))
-	assert.Nil(t, on.Stranger(from("192.0.2.2:1")))
+	assert.Equal(t, failureBurst, admitted(func(int) *Error { return on.Unauthenticated(r) }))
+	assert.Nil(t, on.Unauthenticated(from("192.0.2.2:1")))
 }
 
 func TestRequest_AFloodOfAddressesFillsTwoGenerationsAndLimitsNoOther(t *testing.T) {

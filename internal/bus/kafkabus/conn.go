@@ -36,7 +36,7 @@ type conn struct {
 	// topics has the reserved topics by their names here.
 	topics map[string]string
 	// layout and minInSync are those at the time of connecting.
-	layout    layout
+	layout    topicsMetadata
 	minInSync map[string]int
 	// checkAs is the replica id that the broker accepts.
 	checkAs int32
@@ -45,16 +45,16 @@ type conn struct {
 }
 
 // begin starts to read at the ends. It asks for them itself, because the client would do so only some time later.
-func (c *conn) begin(ctx context.Context) error {
-	if err := c.findTopics(ctx); err != nil {
+func (c *conn) startAtEndOffsets(ctx context.Context) error {
+	if err := c.ensureTopics(ctx); err != nil {
 		return err
 	}
-	ends, err := c.ends(ctx, asConsumer)
+	ends, err := c.endOffsets(ctx, asConsumer)
 	if err != nil {
 		return err
 	}
 	c.checkAs = asDebugger
-	if _, err := c.ends(ctx, asDebugger); err != nil { // a service that only speaks Kafka's protocol may refuse it
+	if _, err := c.endOffsets(ctx, asDebugger); err != nil { // a Kafka-compatible service may reject this ID
 		c.checkAs = asConsumer
 	}
 	var from kadm.Offsets
@@ -67,7 +67,7 @@ func (c *conn) begin(ctx context.Context) error {
 }
 
 // ends returns the end offsets of the topics that Live reads.
-func (c *conn) ends(ctx context.Context, replicaID int32) (map[partition]int64, error) {
+func (c *conn) endOffsets(ctx context.Context, replicaID int32) (map[partition]int64, error) {
 	request := kmsg.NewPtrListOffsetsRequest()
 	request.ReplicaID = replicaID
 	for name, topic := range c.layout {
@@ -148,7 +148,7 @@ func (c *conn) Publish(ctx context.Context, messages ...*bus.Message) error {
 		}
 		records = append(records, r)
 	}
-	return explain(c.client.ProduceSync(ctx, records...).FirstErr())
+	return explainError(c.client.ProduceSync(ctx, records...).FirstErr())
 }
 
 // Check implements bus.Conn.
@@ -156,7 +156,7 @@ func (c *conn) Check(ctx context.Context) error {
 	if err := c.checkTopics(ctx); err != nil {
 		return err
 	}
-	ends, err := c.ends(ctx, c.checkAs)
+	ends, err := c.endOffsets(ctx, c.checkAs)
 	if err != nil {
 		return err
 	}

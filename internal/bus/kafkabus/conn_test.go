@@ -45,7 +45,7 @@ func produce(t *testing.T, client *kgo.Client, r kgo.Record) {
 }
 
 // listen binds the topic NAME.stream to the group "orders".
-func listen(t *testing.T, o bus.Options) (*bus.Checked, *conformance.Listener) {
+func listen(t *testing.T, o bus.Options) (*bus.ProbedBus, *conformance.Listener) {
 	t.Helper()
 	o.Bindings = []bus.Binding{{Source: o.Prefix + ".stream", Group: "orders", Replies: true}}
 	o.BacklogAfter = 3 * time.Second
@@ -70,7 +70,7 @@ func TestBusConformance(t *testing.T) {
 				k.dialer = func(ctx context.Context, network, _ string) (net.Conn, error) {
 					return new(net.Dialer).DialContext(ctx, network, proxy.Addr())
 				}
-				b, err := bus.NewChecked(k.options, "kafka", k.url, k.dial)
+				b, err := bus.NewProbedBus(k.options, "kafka", k.url, k.dial)
 				require.NoError(t, err)
 				return b
 			},

@@ -90,14 +90,14 @@ func (c *conn) firstPosition(ctx context.Context, topic string) (kadm.Offsets, e
 
 // topicNote returns the metadata that is stored with each offset. It identifies the topic, because Kafka accepts a
 // commit for a topic that was recreated meanwhile.
-func (c *conn) topicNote(topic string) string {
+func (c *conn) offsetMetadata(topic string) string {
 	return fmt.Sprintf("%s%x", notePrefix, c.layout[topic].TopicID)
 }
 
 // predatesTopic reports whether an offset belongs to an earlier topic of its name. One that an operator has set has no
 // note, and counts.
 func (c *conn) predatesTopic(stored kadm.Offset) bool {
-	return strings.HasPrefix(stored.Metadata, notePrefix) && stored.Metadata != c.topicNote(stored.Topic)
+	return strings.HasPrefix(stored.Metadata, notePrefix) && stored.Metadata != c.offsetMetadata(stored.Topic)
 }
 
 // storedOffsets waits for the group's coordinator. A broker needs a moment for it after a start, or at its first use.
@@ -108,7 +108,7 @@ func (c *conn) storedOffsets(ctx context.Context) (kadm.OffsetResponses, error) 
 			return kadm.OffsetResponses{}, nil
 		}
 		err = cmp.Or(err, stored.Error())
-		if !kerr.IsRetriable(err) || tries == 0 || !bus.Pause(ctx, 200*time.Millisecond) {
+		if !kerr.IsRetriable(err) || tries == 0 || !bus.SleepWithJitter(ctx, 200*time.Millisecond) {
 			return stored, err
 		}
 	}
@@ -135,7 +135,7 @@ func (c *cursor) Next(ctx context.Context) (messages []*bus.Message, err error) 
 func (c *cursor) Store(ctx context.Context) error {
 	var noted kadm.Offsets
 	c.at.Each(func(o kadm.Offset) {
-		o.Metadata = c.conn.topicNote(o.Topic)
+		o.Metadata = c.conn.offsetMetadata(o.Topic)
 		noted.Add(o)
 	})
 	return c.conn.admin.CommitAllOffsets(ctx, c.conn.options.ConsumerGroup(), noted)

@@ -31,12 +31,12 @@ type cluster struct {
 
 // New returns a bus that is not connected yet. The URL's scheme is kafka, or kafkas for TLS. With a user, its parameter
 // sasl names the mechanism.
-func New(o bus.Options) (*bus.Checked, error) {
+func New(o bus.Options) (*bus.ProbedBus, error) {
 	k, err := newCluster(o)
 	if err != nil {
 		return nil, err
 	}
-	return bus.NewChecked(k.options, "kafka", k.url, k.dial)
+	return bus.NewProbedBus(k.options, "kafka", k.url, k.dial)
 }
 
 func newCluster(o bus.Options) (k *cluster, err error) {
@@ -100,7 +100,7 @@ func (k *cluster) credentials() (user, password string) { return k.options.Acces
 const knownLogins = "coordsvc has only PLAIN and SCRAM, and neither OAuth nor the IAM that MSK Serverless needs"
 
 // explain adds advice to a broker's error.
-func explain(err error) error {
+func explainError(err error) error {
 	switch {
 	case errors.Is(err, kerr.UnsupportedSaslMechanism):
 		return fmt.Errorf("%w; check ?sasl=: %s", err, knownLogins)
@@ -134,9 +134,9 @@ func (k *cluster) dial(ctx context.Context) (bus.Conn, error) {
 		return nil, err
 	}
 	c := &conn{cluster: k, client: client, admin: kadm.NewClient(client), topics: k.options.Topics()}
-	if err := bus.Await(ctx, func() error { return c.begin(ctx) }); err != nil {
+	if err := bus.Await(ctx, func() error { return c.startAtEndOffsets(ctx) }); err != nil {
 		c.Close()
-		return nil, explain(err)
+		return nil, explainError(err)
 	}
 	return c, nil
 }

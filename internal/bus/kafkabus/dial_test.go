@@ -41,7 +41,7 @@ func TestCheck_NamesAPartitionThatTakesNoWrites(t *testing.T) {
 		"partition 0 of topic t has no leader": {Leader: -1, Replicas: all},
 		"partition 0 of topic t has 1 replicas in sync, and needs 2": {Leader: 1, Replicas: all, ISR: all[:1]},
 	} {
-		topics := layout{"t": {Partitions: []kmsg.MetadataResponseTopicPartition{p}}}
+		topics := topicsMetadata{"t": {Partitions: []kmsg.MetadataResponseTopicPartition{p}}}
 		assert.Equal(t, want, fmt.Sprint(topics.check(map[string]int{"t": 2})))
 	}
 }

@@ -23,11 +23,11 @@ const (
 )
 
 // layout has the topics by name.
-type layout map[string]kmsg.MetadataResponseTopic
+type topicsMetadata map[string]kmsg.MetadataResponseTopic
 
 // describe fetches the topics' metadata, bypassing the client's cache. If create is true, a broker that creates topics
 // on first use does so.
-func (c *conn) describe(ctx context.Context, create bool, names ...string) (layout, error) {
+func (c *conn) describe(ctx context.Context, create bool, names ...string) (topicsMetadata, error) {
 	request := kmsg.NewPtrMetadataRequest()
 	request.AllowAutoTopicCreation = create
 	for _, name := range names {
@@ -37,7 +37,7 @@ func (c *conn) describe(ctx context.Context, create bool, names ...string) (layo
 	if err != nil {
 		return nil, err
 	}
-	topics := layout{}
+	topics := topicsMetadata{}
 	for _, topic := range response.Topics {
 		if topic.Topic != nil {
 			topics[*topic.Topic] = topic
@@ -47,7 +47,7 @@ func (c *conn) describe(ctx context.Context, create bool, names ...string) (layo
 }
 
 // findTopics creates those that are missing, and waits until workers can write to them.
-func (c *conn) findTopics(ctx context.Context) error {
+func (c *conn) ensureTopics(ctx context.Context) error {
 	names := slices.AppendSeq(c.options.BoundSources(), maps.Keys(c.topics))
 	topics, err := c.describe(ctx, false, names...)
 	if err != nil {
@@ -63,7 +63,8 @@ func (c *conn) findTopics(ctx context.Context) error {
 			return fmt.Errorf("topic %s is missing, and cannot be created: %w", name, err)
 		}
 	}
-	for tries := 20; created && tries > 0 && topics.check(nil) != nil && bus.Pause(ctx, 100*time.Millisecond); tries-- {
+	for tries := 20; created && tries > 0 && topics.check(nil) != nil &&
+		bus.SleepWithJitter(ctx, 100*time.Millisecond); tries-- {
 		if topics, err = c.describe(ctx, false, names...); err != nil {
 			return err
 		}
@@ -107,7 +108,7 @@ func (c *conn) readMinInSync(ctx context.Context, names []string) map[string]int
 }
 
 // check returns why workers cannot write to a partition, or nil.
-func (l layout) check(minInSync map[string]int) error {
+func (l topicsMetadata) check(minInSync map[string]int) error {
 	for _, name := range slices.Sorted(maps.Keys(l)) {
 		if err := kerr.ErrorForCode(l[name].ErrorCode); err != nil {
 			return fmt.Errorf("topic %s: %w", name, err)

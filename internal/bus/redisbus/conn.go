@@ -41,7 +41,7 @@ type conn struct {
 func (c *conn) probeChannel() string { return c.options.Prefix + ":probe" }
 
 // begin subscribes, and finds the ends of the bound streams.
-func (c *conn) begin(ctx context.Context) error {
+func (c *conn) subscribe(ctx context.Context) error {
 	c.id = rand.Text()
 	names := append(slices.Sorted(maps.Keys(c.topics)), c.probeChannel())
 	err := c.channels.Subscribe(ctx, names...)
@@ -106,7 +106,7 @@ func (c *conn) readChannels(ctx context.Context, take func(m *bus.Message, kept 
 			continue
 		}
 		m := &bus.Message{Topic: c.topics[got.Channel], Source: got.Channel, Body: []byte(got.Payload)}
-		if run, found := markOf(got.Payload); found {
+		if run, found := replicaIDOf(got.Payload); found {
 			m.Headers = map[string]string{bus.HeaderReplica: run}
 		}
 		take(m, m.Headers != nil) // a replica adds its shutdown notifications to the stream too
@@ -131,7 +131,7 @@ func (c *conn) publish(ctx context.Context, messages []*bus.Message) error {
 			entry.Approx = true
 			pipe.XAdd(ctx, entry)
 		}
-		pipe.Publish(ctx, m.Source, marked(m))
+		pipe.Publish(ctx, m.Source, bodyWithReplicaID(m))
 	}
 	_, err := pipe.Exec(ctx)
 	return err

@@ -44,7 +44,7 @@ func add(t *testing.T, client redis.UniversalClient, stream string, body []byte)
 }
 
 // listen binds the stream NAME:stream to the group "orders".
-func listen(t *testing.T, o bus.Options) (*bus.Checked, *conformance.Listener) {
+func listen(t *testing.T, o bus.Options) (*bus.ProbedBus, *conformance.Listener) {
 	t.Helper()
 	o.Bindings = []bus.Binding{{Source: o.Prefix + ":stream", Group: "orders", Replies: true}}
 	o.BacklogAfter = 2 * time.Second

@@ -16,7 +16,7 @@ type server struct {
 }
 
 // New returns a bus that is not connected yet. redisdial.Parse has the forms of its URL.
-func New(o bus.Options) (*bus.Checked, error) {
+func New(o bus.Options) (*bus.ProbedBus, error) {
 	o, err := o.WithDefaults()
 	if err != nil {
 		return nil, err
@@ -25,7 +25,7 @@ func New(o bus.Options) (*bus.Checked, error) {
 	if err := s.parseURL(); err != nil {
 		return nil, err
 	}
-	return bus.NewChecked(o, "redis", s.URL, s.dial)
+	return bus.NewProbedBus(o, "redis", s.URL, s.dial)
 }
 
 func (s *server) parseURL() (err error) {
@@ -44,7 +44,7 @@ func (s *server) dial(ctx context.Context) (bus.Conn, error) {
 	}
 	c := &conn{options: s.options, topics: s.options.Topics(), client: client, starts: map[string]string{}}
 	c.channels = c.client.Subscribe(ctx)
-	if err := bus.Await(ctx, func() error { return c.begin(ctx) }); err != nil {
+	if err := bus.Await(ctx, func() error { return c.subscribe(ctx) }); err != nil {
 		c.Close()
 		return nil, s.Explain(err)
 	}

@@ -62,11 +62,11 @@ func TestCompareIDs_ComparesNumbers(t *testing.T) {
 func FuzzMarkOf(f *testing.F) {
 	f.Add("replica \"ä\" \\ \n/😀")
 	f.Fuzz(func(t *testing.T, run string) {
-		markOf(mark + run)
+		replicaIDOf(replicaIDPrefix + run)
 		run = strings.ToValidUTF8(run, "")
-		body := marked(&bus.Message{Body: []byte(`{"a":1}`), Headers: map[string]string{bus.HeaderReplica: run}})
+		body := bodyWithReplicaID(&bus.Message{Body: []byte(`{"a":1}`), Headers: map[string]string{bus.HeaderReplica: run}})
 		assert.True(t, json.Valid(body))
-		got, found := markOf(string(body))
+		got, found := replicaIDOf(string(body))
 		assert.True(t, found)
 		assert.Equal(t, run, got)
 	})

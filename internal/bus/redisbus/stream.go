@@ -59,12 +59,12 @@ func (c *conn) Open(ctx context.Context, stream string) (bus.Cursor, error) {
 			return &cursor{conn: c, stream: stream, id: group.LastDeliveredID}, nil
 		}
 	}
-	_, recent, err := c.idsOfNow(ctx)
+	_, recent, err := c.idsAroundNow(ctx)
 	return &cursor{conn: c, stream: stream, id: recent}, err
 }
 
 // idsOfNow returns the ids of the server's next second, and of one heartbeat timeout ago.
-func (c *conn) idsOfNow(ctx context.Context) (future, recent string, err error) {
+func (c *conn) idsAroundNow(ctx context.Context) (future, recent string, err error) {
 	now, err := c.client.Time(ctx).Result()
 	idAt := func(d time.Duration) string { return fmt.Sprintf("%d-0", now.Add(d).UnixMilli()) }
 	return idAt(time.Second), idAt(-c.options.HeartbeatTimeout), err
@@ -81,7 +81,7 @@ func (c *cursor) Next(ctx context.Context) (messages []*bus.Message, err error) 
 	read := &redis.XReadArgs{Streams: []string{c.stream, c.id}, Count: readCount, Block: readWait}
 	streams, err := c.conn.client.XRead(ctx, read).Result()
 	if errors.Is(err, redis.Nil) {
-		return nil, c.leaveFuture(ctx)
+		return nil, c.rewindIfInFuture(ctx)
 	}
 	if err != nil {
 		return nil, err
@@ -105,8 +105,8 @@ func (c *cursor) Next(ctx context.Context) (messages []*bus.Message, err error) 
 
 // leaveFuture moves back a position that new entries will not reach. That happens if a stream is lost, and its
 // successor's clock is behind.
-func (c *cursor) leaveFuture(ctx context.Context) error {
-	future, recent, err := c.conn.idsOfNow(ctx)
+func (c *cursor) rewindIfInFuture(ctx context.Context) error {
+	future, recent, err := c.conn.idsAroundNow(ctx)
 	if err != nil || compareIDs(c.id, future) < 0 {
 		return err
 	}

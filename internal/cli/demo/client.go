@@ -81,6 +81,6 @@ func (c Caller) health(ctx context.Context, group string) string {
 			State string `json:"state"`
 		} `json:"health"`
 	}
-	_ = c.call(ctx, http.MethodGet, "/v1/groups/"+group, nil, &response) // the workers report a service that is away
+	_ = c.call(ctx, http.MethodGet, "/v1/groups/"+group, nil, &response) // the workers report an unreachable service
 	return response.Health.State
 }

@@ -83,11 +83,11 @@ func (f *fleet) printf(format string, args ...any) {
 }
 
 func (f *fleet) write(text string) {
-	_, _ = io.WriteString(f.options.Out, text) // who closed our output does not want to be told
+	_, _ = io.WriteString(f.options.Out, text) // a closed output is not an error
 }
 
 // trouble reports a service that is away once, and its return.
-func (f *fleet) trouble(ctx context.Context, err error) {
+func (f *fleet) reportOutage(ctx context.Context, err error) {
 	if ctx.Err() != nil {
 		return
 	}

@@ -71,7 +71,7 @@ func (o *operator) register(ctx context.Context, address string) error {
 		ID     string `json:"id"`
 		Secret string `json:"secret"`
 	}
-	o.mu.Lock() // deliveries wait until there is a secret to judge them by
+	o.mu.Lock() // deliveries wait until the signing secret is known
 	defer o.mu.Unlock()
 	err := o.fleet.client.call(ctx, http.MethodPost, "/v1/webhooks", object{
 		"url": address, "description": "the demonstration's operator",
@@ -168,6 +168,6 @@ func (o *operator) close(ctx context.Context) {
 		o.fleet.printf("the operator's webhook stays registered: %v", err)
 	}
 	if err := o.server.Shutdown(ctx); err != nil {
-		_ = o.server.Close() // with the deliveries that it was taking
+		_ = o.server.Close() // also aborts deliveries in progress
 	}
 }

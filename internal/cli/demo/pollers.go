@@ -29,7 +29,7 @@ func (f *fleet) poll(ctx context.Context) {
 			},
 		})
 		if err != nil {
-			f.trouble(ctx, err)
+			f.reportOutage(ctx, err)
 			break
 		}
 		workers = append(workers, w)

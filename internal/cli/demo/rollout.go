@@ -44,7 +44,7 @@ func (r *rollouts) roll(ctx context.Context) {
 			Handlers: map[string]goclient.Handler{placedNames: r.project},
 		})
 		if err != nil {
-			r.trouble(ctx, err)
+			r.reportOutage(ctx, err)
 			return
 		}
 		r.workers = append(r.workers, w)

@@ -66,7 +66,7 @@ func (f *fleet) play(ctx context.Context, watched *deployment, placed *rollouts)
 			func() { f.playScenes(ctx, f.rareTroubles(round)) },
 		} {
 			story()
-			if !f.settle(ctx) {
+			if !f.awaitHealthy(ctx) {
 				return
 			}
 		}
@@ -83,7 +83,7 @@ func groups() []string {
 
 // settle waits until all groups are fine, and leaves the reader time to see that. An operator's pause or drain may
 // prevent it, so the wait is limited. It returns false if ctx has ended.
-func (f *fleet) settle(ctx context.Context) bool {
+func (f *fleet) awaitHealthy(ctx context.Context) bool {
 	const longest = 2 * time.Minute
 	troubled := func(group string) bool { return f.client.health(ctx, group) != "fine" }
 	for began := time.Now(); time.Since(began) < longest && pause(ctx, time.Second); {

@@ -123,7 +123,7 @@ func (w *worker) drain(ctx context.Context, intent string, d time.Duration, stuc
 	}
 	w.mu.Unlock()
 	if err := w.fleet.client.call(ctx, http.MethodPost, "/v1/shutdowns", body, nil); err != nil {
-		w.fleet.trouble(ctx, err)
+		w.fleet.reportOutage(ctx, err)
 	}
 	w.hurry()
 }
@@ -157,7 +157,7 @@ func (w *worker) beat(ctx context.Context) time.Duration {
 	}
 	var reply heartbeatReply
 	err := w.fleet.client.call(ctx, http.MethodPost, "/v1/heartbeats", message, &reply)
-	w.fleet.trouble(ctx, err)
+	w.fleet.reportOutage(ctx, err)
 	if err != nil {
 		return third / 2
 	}
@@ -229,7 +229,7 @@ func (w *worker) applyReply(ctx context.Context, reply *heartbeatReply) {
 		w.accept(ctx, a)
 	}
 	for _, c := range reply.Claims {
-		w.honour(c)
+		w.startClaimed(c)
 	}
 	if w.claims {
 		w.takeOver(ctx, len(reply.Claims))
@@ -238,7 +238,7 @@ func (w *worker) applyReply(ctx context.Context, reply *heartbeatReply) {
 
 func (w *worker) accept(ctx context.Context, a assignment) {
 	if err := w.fleet.client.call(ctx, http.MethodPost, "/v1/assignments/"+a.ID+"/ack", nil, nil); err != nil {
-		return // it comes with the next answer again
+		return // the next response repeats the assignment
 	}
 	for _, s := range a.Subscriptions {
 		w.add(s)
@@ -258,7 +258,7 @@ func (w *worker) add(subscription string) bool {
 }
 
 // honour starts a claimed subscription once its old owner has stopped.
-func (w *worker) honour(c claim) {
+func (w *worker) startClaimed(c claim) {
 	if c.Ready {
 		if w.add(c.Subscription) {
 			w.hurry()
@@ -298,6 +298,6 @@ func (w *worker) takeOver(ctx context.Context, owned int) {
 		w.fleet.printf("%s is too late for %s", w.id, chosen.Subscription)
 	case err == nil:
 		w.fleet.printf("%s claims %s, which %s left", w.id, chosen.Subscription, chosen.InstanceID)
-		w.honour(granted)
+		w.startClaimed(granted)
 	}
 }

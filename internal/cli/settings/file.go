@@ -12,7 +12,7 @@ import (
 )
 
 // given is a value from a flag, a variable or the file, with the place to name in an error.
-type given struct {
+type rawValue struct {
 	text string
 	// from is where: "flag", "environment" or "FILE:LINE".
 	from string
@@ -20,7 +20,7 @@ type given struct {
 	as string
 }
 
-func (g given) String() string {
+func (g rawValue) String() string {
 	if g.from == fromFlag || g.from == fromEnvironment {
 		return g.as
 	}
@@ -35,8 +35,8 @@ const (
 
 // configFile is a parsed configuration file: the values by key, and the groups' values by group and key.
 type configFile struct {
-	values map[string]given
-	groups map[string]map[string]given
+	values map[string]rawValue
+	groups map[string]map[string]rawValue
 }
 
 // fileReader walks over the nodes of one file, so that every fault can name its line.
@@ -45,14 +45,14 @@ type fileReader struct {
 	faults []string
 }
 
-func (r *fileReader) fault(node *yaml.Node, format string, args ...any) {
+func (r *fileReader) addError(node *yaml.Node, format string, args ...any) {
 	r.faults = append(r.faults, fmt.Sprintf("%s:%d: ", r.path, node.Line)+fmt.Sprintf(format, args...))
 }
 
 // readConfigFile parses a configuration file, and returns the errors in its structure. The caller validates the keys
 // and values.
 func readConfigFile(path string) (configFile, []string) {
-	file := configFile{values: map[string]given{}, groups: map[string]map[string]given{}}
+	file := configFile{values: map[string]rawValue{}, groups: map[string]map[string]rawValue{}}
 	content, err := os.ReadFile(path)
 	if err != nil {
 		return file, []string{fmt.Sprintf("--config: %v", err)}
@@ -60,7 +60,7 @@ func readConfigFile(path string) (configFile, []string) {
 	var document, more yaml.Node
 	decoder := yaml.NewDecoder(bytes.NewReader(content))
 	if err := decoder.Decode(&document); errors.Is(err, io.EOF) {
-		return file, nil // an empty file says nothing
+		return file, nil // an empty file sets nothing
 	} else if err != nil {
 		return file, []string{fmt.Sprintf("%s: %v", path, err)}
 	}
@@ -78,9 +78,9 @@ func readConfigFile(path string) (configFile, []string) {
 	return file, r.faults
 }
 
-func (r *fileReader) groups(node *yaml.Node, groups map[string]map[string]given) {
+func (r *fileReader) groups(node *yaml.Node, groups map[string]map[string]rawValue) {
 	r.each(node, "groups", func(name, settings *yaml.Node) {
-		group := map[string]given{}
+		group := map[string]rawValue{}
 		groups[name.Value] = group
 		r.each(settings, "groups."+name.Value, func(key, value *yaml.Node) {
 			r.value(group, key, value, "groups."+name.Value+"."+key.Value)
@@ -97,14 +97,14 @@ func (r *fileReader) each(node *yaml.Node, what string, visit func(key, value *y
 		return
 	}
 	if node.Kind != yaml.MappingNode {
-		r.fault(node, "%s must be a mapping of keys to values, such as `listen: 127.0.0.1:8080`", what)
+		r.addError(node, "%s must be a mapping of keys to values, such as `listen: 127.0.0.1:8080`", what)
 		return
 	}
 	seen := map[string]bool{}
 	for i := 0; i+1 < len(node.Content); i += 2 {
 		key := node.Content[i]
 		if seen[key.Value] {
-			r.fault(key, "%s appears twice; keep one", key.Value)
+			r.addError(key, "%s appears twice; keep one", key.Value)
 			continue
 		}
 		seen[key.Value] = true
@@ -113,14 +113,14 @@ func (r *fileReader) each(node *yaml.Node, what string, visit func(key, value *y
 }
 
 // value reads a scalar, or a list of scalars as their comma-separated text.
-func (r *fileReader) value(into map[string]given, key, node *yaml.Node, as string) {
+func (r *fileReader) value(into map[string]rawValue, key, node *yaml.Node, as string) {
 	if node.Kind == yaml.AliasNode {
 		node = node.Alias
 	}
-	g := given{from: fmt.Sprintf("%s:%d", r.path, key.Line), as: as}
+	g := rawValue{from: fmt.Sprintf("%s:%d", r.path, key.Line), as: as}
 	switch {
 	case isNull(node):
-		r.fault(key, "%s has no value; set one or remove the key", as)
+		r.addError(key, "%s has no value; set one or remove the key", as)
 		return
 	case node.Kind == yaml.ScalarNode:
 		g.text = node.Value
@@ -128,14 +128,14 @@ func (r *fileReader) value(into map[string]given, key, node *yaml.Node, as strin
 		parts := make([]string, len(node.Content))
 		for i, item := range node.Content {
 			if item.Kind != yaml.ScalarNode {
-				r.fault(item, "%s must be a list of plain values", as)
+				r.addError(item, "%s must be a list of plain values", as)
 				return
 			}
 			parts[i] = item.Value
 		}
 		g.text = strings.Join(parts, ",")
 	default:
-		r.fault(node, "%s must be a value, not a mapping", as)
+		r.addError(node, "%s must be a value, not a mapping", as)
 		return
 	}
 	into[key.Value] = g

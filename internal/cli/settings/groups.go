@@ -115,7 +115,7 @@ func offWord(s string) string {
 	return s
 }
 
-func (l *loader) fromGroups(groups map[string]map[string]given, result *Config) {
+func (l *loader) fromGroups(groups map[string]map[string]rawValue, result *Config) {
 	all := groupSettings()
 	for _, name := range slices.Sorted(maps.Keys(groups)) {
 		var group app.GroupOptions

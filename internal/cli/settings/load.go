@@ -19,7 +19,7 @@ type Config struct {
 	Options app.Options
 	// Warnings name the variables that are ignored.
 	Warnings []string
-	origins  map[string]given // by the setting's name; absent: default
+	origins  map[string]rawValue // by the setting's name; absent: default
 }
 
 // InvalidError lists all faults of a configuration, so that the operator can mend them at once.
@@ -40,7 +40,7 @@ type loader struct {
 }
 
 func (l *loader) load() (Config, error) {
-	result := Config{Options: app.Defaults(), origins: map[string]given{}}
+	result := Config{Options: app.Defaults(), origins: map[string]rawValue{}}
 	env := l.environment()
 	path, named := l.flags["config"]
 	if !named {
@@ -50,9 +50,9 @@ func (l *loader) load() (Config, error) {
 		l.fromFile(path, &result)
 	}
 	l.apply(&result, env)
-	fromFlags := map[string]given{}
+	fromFlags := map[string]rawValue{}
 	for name, text := range l.flags {
-		fromFlags[name] = given{text: text, from: fromFlag, as: "--" + name}
+		fromFlags[name] = rawValue{text: text, from: fromFlag, as: "--" + name}
 	}
 	l.apply(&result, fromFlags)
 	// Clients read the same variable. A service without TLS has no use for it.
@@ -61,7 +61,7 @@ func (l *loader) load() (Config, error) {
 		delete(result.origins, "tls-ca-file")
 	}
 	if invalid, is := errors.AsType[*app.InvalidOptionsError](result.Options.Validate()); is && !l.unvalidated {
-		l.faults = append(l.faults, explain(invalid.Faults, result.origins)...)
+		l.faults = append(l.faults, explain(invalid.Errors, result.origins)...)
 	}
 	if len(l.faults) > 0 {
 		return Config{}, &InvalidError{l.faults}
@@ -71,7 +71,7 @@ func (l *loader) load() (Config, error) {
 }
 
 // apply applies the settings of one source. A later source overrides an earlier one.
-func (l *loader) apply(result *Config, values map[string]given) {
+func (l *loader) apply(result *Config, values map[string]rawValue) {
 	for _, s := range l.all {
 		g, found := values[s.name]
 		if !found {
@@ -87,8 +87,8 @@ func (l *loader) apply(result *Config, values map[string]given) {
 
 // environment reads the variables that are settings. An empty one counts as absent, because Compose and shell
 // scripts pass an unset value so.
-func (l *loader) environment() map[string]given {
-	values := map[string]given{}
+func (l *loader) environment() map[string]rawValue {
+	values := map[string]rawValue{}
 	names := map[string]string{EnvPrefix + "CONFIG": "config"}
 	for _, s := range l.all {
 		names[s.env()] = s.name
@@ -103,7 +103,7 @@ func (l *loader) environment() map[string]given {
 			l.unknownVariable(variable, slices.Sorted(maps.Keys(names)))
 			continue
 		}
-		values[name] = given{text: text, from: fromEnvironment, as: variable}
+		values[name] = rawValue{text: text, from: fromEnvironment, as: variable}
 	}
 	return values
 }
@@ -118,7 +118,7 @@ func (l *loader) unknownVariable(variable string, known []string) {
 	stem := strings.TrimPrefix(variable, EnvPrefix)
 	family, _, _ := strings.Cut(stem, "_")
 	hint := spelling.DidYouMean(variable, known)
-	if meant := cmp.Or(spelling.NearMiss(stem, stems), spelling.Respelt(stem+"_FILE", stems)); meant != "" {
+	if meant := cmp.Or(spelling.NearMiss(stem, stems), spelling.SameExceptStyle(stem+"_FILE", stems)); meant != "" {
 		hint = "; did you mean " + EnvPrefix + meant + "?"
 	} else if !slices.ContainsFunc(stems, func(s string) bool { return strings.HasPrefix(s, family+"_") }) {
 		l.warnings = append(l.warnings, variable+" is ignored: there is no such setting"+hint)
@@ -153,7 +153,7 @@ func (l *loader) fromFile(path string, result *Config) {
 	for _, s := range l.all {
 		keys[s.key()] = s.name
 	}
-	values := map[string]given{}
+	values := map[string]rawValue{}
 	for _, key := range slices.Sorted(maps.Keys(file.values)) {
 		g := file.values[key]
 		name, known := keys[key]
@@ -170,11 +170,11 @@ func (l *loader) fromFile(path string, result *Config) {
 
 // Locate returns the faults of the options as an *InvalidError, each with the flag, variable or line that caused it.
 func (c *Config) Locate(invalid *app.InvalidOptionsError) error {
-	return &InvalidError{explain(invalid.Faults, c.origins)}
+	return &InvalidError{explain(invalid.Errors, c.origins)}
 }
 
 // explain puts the place in front of every fault: the operator looks where the value was given.
-func explain(faults []app.Fault, origins map[string]given) []string {
+func explain(faults []app.SettingError, origins map[string]rawValue) []string {
 	lines := make([]string, len(faults))
 	for i, f := range faults {
 		place := "--" + f.Setting

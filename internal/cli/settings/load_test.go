@@ -304,7 +304,7 @@ func TestShownSettings_TheDashboardShowsSettingsWithoutSecretsAndWithTheirOrigin
 		map[string]string{"identity": "a"})
 	require.NoError(t, err)
 	all := settings()
-	shown := config.Shown()
+	shown := config.Effective()
 	assert.Len(t, shown, len(all)+2, "every setting, and those of the group")
 	for _, s := range shown {
 		assert.NotContains(t, s.Value, "hunter2", s.Name)

@@ -295,8 +295,8 @@ func eventSettings() []*setting {
 		},
 		typed("webhook-no-proxy", "<hosts>",
 			"Domains, addresses and networks that webhooks call without the proxy, separated by commas.",
-			func(o *app.Options) *webhook.Direct { return &o.Webhooks.NoProxy },
-			webhook.ParseDirect, func(d webhook.Direct) string { return strings.Join(d, ",") }),
+			func(o *app.Options) *webhook.NoProxyList { return &o.Webhooks.NoProxy },
+			webhook.ParseNoProxy, func(d webhook.NoProxyList) string { return strings.Join(d, ",") }),
 	}
 }
 

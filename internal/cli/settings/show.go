@@ -14,7 +14,7 @@ import (
 
 // Shown lists each setting with its value and origin, and without passwords. The settings of groups come last, named
 // groups.NAME.SETTING.
-func (c *Config) Shown() []model.Setting {
+func (c *Config) Effective() []model.Setting {
 	all := settings()
 	list := make([]model.Setting, 0, len(all))
 	for _, s := range all {
@@ -47,12 +47,12 @@ func (c *Config) YAML() string {
 	all := settings()
 	lines := [][2]string{}
 	for _, s := range all {
-		lines = append(lines, [2]string{s.key() + ": " + scalar(s.shown(&c.Options)), c.origin(s.name)})
+		lines = append(lines, [2]string{s.key() + ": " + yamlScalar(s.shown(&c.Options)), c.origin(s.name)})
 	}
 	if groups := c.Options.Groups; len(groups) > 0 {
 		lines = append(lines, [2]string{"groups:", ""})
 		for _, name := range slices.Sorted(maps.Keys(groups)) {
-			lines = append(lines, [2]string{"  " + scalar(name) + ":", ""})
+			lines = append(lines, [2]string{"  " + yamlScalar(name) + ":", ""})
 			for _, kv := range groupValues(groups[name]) {
 				origin := c.origin("groups." + name + "." + strings.ReplaceAll(kv[0], "_", "-"))
 				lines = append(lines, [2]string{"    " + kv[0] + ": " + kv[1], origin})
@@ -82,7 +82,7 @@ func groupValues(g app.GroupOptions) [][2]string {
 	shared := g.SharedSubscriptions != nil && *g.SharedSubscriptions
 	values = append(values, [2]string{"shared_subscriptions", strconv.FormatBool(shared)})
 	if g.AutoAssign != "" {
-		values = append(values, [2]string{"auto_assign", scalar(g.AutoAssign)})
+		values = append(values, [2]string{"auto_assign", yamlScalar(g.AutoAssign)})
 	}
 	if g.AutoAssignAfter != 0 {
 		values = append(values, [2]string{"auto_assign_after", app.ShortDuration(g.AutoAssignAfter)})
@@ -104,7 +104,7 @@ func groupValues(g app.GroupOptions) [][2]string {
 }
 
 // scalar quotes a value if YAML would otherwise not read it back as the same text.
-func scalar(s string) string {
+func yamlScalar(s string) string {
 	plain := s != "" && !strings.ContainsFunc(s, func(r rune) bool {
 		return !strings.ContainsRune("abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._/:,-+@%", r)
 	})

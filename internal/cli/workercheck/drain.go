@@ -18,7 +18,7 @@ func (s *scene) drain(ctx context.Context) error {
 		return err
 	}
 	// A program may set up its handling of signals after its first heartbeat.
-	if err := s.until(ctx, s.first.at.Add(Timeout)); err != nil {
+	if err := s.sleepUntil(ctx, s.first.at.Add(Timeout)); err != nil {
 		return skipError(err.Error())
 	}
 	return s.terminate(ctx)
@@ -33,11 +33,11 @@ func (s *scene) terminate(ctx context.Context) error {
 	if err := s.awaitExit(ctx, drainWithin); err != nil {
 		return fmt.Errorf("it did not end after SIGTERM: %w", err)
 	}
-	if err := judgeDrain(&s.first, s.peerMessages(began), began, time.Now(), s.Slack); err != nil || !s.program.prints {
+	if err := checkDrain(&s.first, s.peerMessages(began), began, time.Now(), s.Slack); err != nil || !s.program.prints {
 		return err
 	}
 	finished, _ := s.find(began, isFinal)
-	return s.stoppedBy(finished.at, "", `"finished": true. Send that when the work has stopped`)
+	return s.checkStoppedBy(finished.at, "", `"finished": true. Send that when the work has stopped`)
 }
 
 // A program must repeat its last message through an outage of briefOutage. Ours do so for repeatsFor.
@@ -52,7 +52,7 @@ func (s *scene) stopInOutage(ctx context.Context) error {
 	if err := s.process.cmd.Process.Signal(syscall.SIGTERM); err != nil {
 		return skipError(errEnded.Error())
 	}
-	_ = s.until(ctx, began.Add(briefOutage)) // an early end is judged below
+	_ = s.sleepUntil(ctx, began.Add(briefOutage)) // an early exit is checked below
 	s.proxy.set(noFault)
 	if err := s.awaitExit(ctx, drainWithin); err != nil {
 		return fmt.Errorf("it did not end after SIGTERM: %w", err)
@@ -85,7 +85,7 @@ func (s *scene) directive(ctx context.Context) error {
 }
 
 // judgeDrain names the first mistake in the messages between SIGTERM and the end of the program.
-func judgeDrain(first *message, messages []message, signalled, ended time.Time, slack time.Duration) error {
+func checkDrain(first *message, messages []message, signalled, ended time.Time, slack time.Duration) error {
 	var announced, finished time.Time
 	last := signalled
 	for _, m := range messages {

@@ -39,7 +39,7 @@ func TestJudgeDrain(t *testing.T) {
 		{[]message{notice(0, true), beat(1)}, 1, "Send that last"},
 		{[]message{notice(0, true)}, 7, "when the work has stopped"},
 	} {
-		err := judgeDrain(new(beat(0)), test.messages, signalled, at(test.ended), 0)
+		err := checkDrain(new(beat(0)), test.messages, signalled, at(test.ended), 0)
 		if test.want == "" {
 			assert.NoError(t, err)
 		} else {

@@ -9,7 +9,7 @@ import (
 )
 
 // succession is how soon after a release the next candidate must lead.
-const succession = time.Second
+const maxSuccessionDelay = time.Second
 
 func isLease(m *message) bool { return m.kind == acquire || m.kind == renew }
 
@@ -21,18 +21,18 @@ func (s *scene) standby(ctx context.Context) error {
 	if err := s.launch(ctx, startWithin, answeredLease); err != nil {
 		return err
 	}
-	if err := s.until(ctx, time.Now().Add(secondLook)); err != nil {
+	if err := s.sleepUntil(ctx, time.Now().Add(observationTime)); err != nil {
 		return skipError("it does not wait for another leader")
 	}
 	s.proxy.set(cut) // ends its waiting request
 	s.proxy.set(foreign)
-	err := s.until(ctx, time.Now().Add(outage))
+	err := s.sleepUntil(ctx, time.Now().Add(outage))
 	s.proxy.set(noFault)
 	if err == nil {
 		_, err = s.awaitMessage(ctx, time.Now(), max(s.program.lease(), Timeout), answeredLease)
 	}
 	if err == nil {
-		err = s.until(ctx, time.Now().Add(succession/2))
+		err = s.sleepUntil(ctx, time.Now().Add(maxSuccessionDelay/2))
 	}
 	if err != nil {
 		return fmt.Errorf("%w after a proxy's pages. Treat them as an outage", err)
@@ -53,7 +53,7 @@ func (s *scene) hangingStandby(ctx context.Context) error {
 	if err != nil {
 		return skipError("it does not wait for a change of its election")
 	}
-	if err := s.until(ctx, wait.at.Add(succession/2)); err != nil {
+	if err := s.sleepUntil(ctx, wait.at.Add(maxSuccessionDelay/2)); err != nil {
 		return err
 	}
 	s.proxy.hang(s.newest(answeredLease).replica)
@@ -70,9 +70,9 @@ func (s *scene) leadAsRival(ctx context.Context) int64 {
 func (s *scene) yield(ctx context.Context, epoch int64, advice string) error {
 	released := time.Now()
 	s.post(ctx, electionPath(s.program.candidacy, "/release"), object{"identity": "worker-check", "epoch": epoch})
-	attempt, err := s.awaitMessage(ctx, released, succession+lineLag, answeredLease)
-	if err != nil || attempt.at.Sub(released) > succession+s.Slack {
-		return fmt.Errorf("it did not try to lead within %s of a release. %s", succession, advice)
+	attempt, err := s.awaitMessage(ctx, released, maxSuccessionDelay+lineLag, answeredLease)
+	if err != nil || attempt.at.Sub(released) > maxSuccessionDelay+s.Slack {
+		return fmt.Errorf("it did not try to lead within %s of a release. %s", maxSuccessionDelay, advice)
 	}
 	return s.awaitWork(ctx, &s.program)
 }
@@ -93,11 +93,11 @@ func (s *scene) lostLease(ctx context.Context) error {
 	if err := s.begin(ctx); err != nil {
 		return err
 	}
-	if _, err := s.inflict(ctx, foreignSuccess, isLease); err != nil {
+	if _, err := s.injectFault(ctx, foreignSuccess, isLease); err != nil {
 		return fmt.Errorf("it did not renew its lease: %w", err)
 	}
 	expiry := s.newest(answeredLease).at.Add(s.program.lease())
-	ended := s.until(ctx, expiry)
+	ended := s.sleepUntil(ctx, expiry)
 	if w, runs := s.overruns(ctx, expiry); runs && ended == nil {
 		return fmt.Errorf("%q still ran when its lease ended. Count the lease from the last request that coordsvc answered", w.name)
 	}
@@ -126,7 +126,7 @@ func (s *scene) deafLeader(ctx context.Context) error {
 }
 
 func (s *scene) slowLeader(ctx context.Context) error {
-	s.stopTakes = (s.program.lease()/3 + slowly).Truncate(time.Second)
+	s.stopTakes = (s.program.lease()/3 + slowStopTime).Truncate(time.Second)
 	if err := s.begin(ctx); err != nil {
 		return err
 	}
@@ -139,7 +139,7 @@ func (s *scene) slowLeader(ctx context.Context) error {
 	if !found {
 		return errors.New("it ended without a release, so the next leader waits for the lease")
 	}
-	if err := s.stoppedBy(released.at, "", "the release. Release when the work has ended"); err != nil {
+	if err := s.checkStoppedBy(released.at, "", "the release. Release when the work has ended"); err != nil {
 		return err
 	}
 	if gap := released.at.Sub(s.newest(answeredLease).at); gap > s.program.lease()/3+time.Second+s.Slack {

@@ -12,7 +12,7 @@ import (
 const outage, maxRetries = 2 * time.Second, 50
 
 // secondLook is how long the first story waits for a program to show what else it does.
-const secondLook = time.Second
+const observationTime = time.Second
 
 func (s *scene) start(ctx context.Context) error {
 	began := time.Now()
@@ -21,7 +21,7 @@ func (s *scene) start(ctx context.Context) error {
 	}
 	p := &s.program
 	p.startup = s.first.at.Sub(began)
-	_ = s.poll(ctx, secondLook+p.startup, func() bool { // a candidate need not send heartbeats
+	_ = s.poll(ctx, observationTime+p.startup, func() bool { // a candidate need not send heartbeats
 		m, found := s.find(began, answeredBeat)
 		if found {
 			p.beats = &m
@@ -32,7 +32,7 @@ func (s *scene) start(ctx context.Context) error {
 		return err
 	}
 	// On a busy machine, everything that a program does takes longer.
-	p.prints = s.poll(ctx, 4*secondLook+3*p.startup, s.works) == nil
+	p.prints = s.poll(ctx, 4*observationTime+3*p.startup, s.works) == nil
 	if m, found := s.find(began, func(m *message) bool { return m.kind == acquire }); found {
 		p.candidacy = &m
 	}
@@ -48,7 +48,7 @@ func (s *scene) lostResponse(ctx context.Context) error {
 	if err := s.begin(ctx); err != nil {
 		return err
 	}
-	lost, err := s.inflict(ctx, loseResponse, isBeat)
+	lost, err := s.injectFault(ctx, loseResponse, isBeat)
 	if err != nil {
 		return fmt.Errorf("no further heartbeat arrived: %w. Send one every next_heartbeat_seconds", err)
 	}
@@ -60,7 +60,7 @@ func (s *scene) lostResponse(ctx context.Context) error {
 }
 
 // inflict begins a fault, and waits until it has hit a message of some kind.
-func (s *scene) inflict(ctx context.Context, f fault, is func(*message) bool) (message, error) {
+func (s *scene) injectFault(ctx context.Context, f fault, is func(*message) bool) (message, error) {
 	began := time.Now()
 	s.proxy.set(f)
 	return s.awaitMessage(ctx, time.Time{}, max(s.timeout, s.program.lease()),
@@ -71,11 +71,11 @@ func (s *scene) outage(ctx context.Context) error {
 	if err := s.begin(ctx); err != nil {
 		return err
 	}
-	refused, err := s.inflict(ctx, unavailable, isBeat)
+	refused, err := s.injectFault(ctx, unavailable, isBeat)
 	if err != nil {
 		return fmt.Errorf("no heartbeat arrived: %w", err)
 	}
-	if err := s.until(ctx, refused.at.Add(outage)); err != nil {
+	if err := s.sleepUntil(ctx, refused.at.Add(outage)); err != nil {
 		return fmt.Errorf("%w after an answer of 503. Keep working, and retry", err)
 	}
 	s.proxy.set(noFault)

@@ -62,5 +62,5 @@ func (s *scene) members(ctx context.Context) error {
 	if (interrupted || record(steady) != before) && !excused {
 		return fmt.Errorf("it restarted %q when another member came or went. Change only what the list changes", steady)
 	}
-	return s.stoppedBy(time.Now(), passing, "it had reported the stop of that member")
+	return s.checkStoppedBy(time.Now(), passing, "it had reported the stop of that member")
 }

@@ -11,7 +11,7 @@ import (
 
 const (
 	// slowly is how long a program is asked to need for a stop.
-	slowly = 3 * time.Second
+	slowStopTime = 3 * time.Second
 	// lineLag is how much later than a message a line may be read that the program printed before it.
 	lineLag = time.Second
 	// cutOffMargin is how long the service waits for a worker that stops by itself.
@@ -46,7 +46,7 @@ func (s *scene) revocation(ctx context.Context) error {
 		return err
 	}
 	s.proxy.edit(func() { s.proxy.repeated = old.response })
-	repeated, err := s.inflict(ctx, repeatResponse, isBeat)
+	repeated, err := s.injectFault(ctx, repeatResponse, isBeat)
 	if err == nil {
 		_, err = s.awaitMessage(ctx, repeated.at, Timeout, answeredBeat)
 	}
@@ -61,7 +61,7 @@ func (s *scene) revocation(ctx context.Context) error {
 
 // stoppedBy returns an error if the program's own lines show work that ran well after the given time. An empty name
 // stands for all work.
-func (s *scene) stoppedBy(t time.Time, name, event string) error {
+func (s *scene) checkStoppedBy(t time.Time, name, event string) error {
 	limit := t.Add(lineLag)
 	<-time.After(time.Until(limit))
 	w, runs := s.process.find(func(w work) bool {
@@ -76,12 +76,12 @@ func (s *scene) stoppedBy(t time.Time, name, event string) error {
 // overruns returns work that was still running at a deadline that has passed.
 func (s *scene) overruns(ctx context.Context, deadline time.Time) (work, bool) {
 	deadline = deadline.Add(s.Slack)
-	_ = s.poll(ctx, time.Until(deadline), func() bool { return !s.works() }) // the next line judges it
+	_ = s.poll(ctx, time.Until(deadline), func() bool { return !s.works() }) // the next line checks the result
 	return s.process.runningAt(deadline)
 }
 
 func (s *scene) slowStop(ctx context.Context) error {
-	s.stopTakes = slowly
+	s.stopTakes = slowStopTime
 	if err := s.begin(ctx); err != nil {
 		return err
 	}
@@ -89,7 +89,7 @@ func (s *scene) slowStop(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := s.stoppedBy(time.Now(), sub, "it had reported the stop. Keep it in pending until it has ended"); err != nil {
+	if err := s.checkStoppedBy(time.Now(), sub, "it had reported the stop. Keep it in pending until it has ended"); err != nil {
 		return err
 	}
 	return s.terminate(ctx)
@@ -111,9 +111,9 @@ func (s *scene) cutOffAndContinue(ctx context.Context) error {
 	if err := s.begin(ctx); err != nil {
 		return err
 	}
-	hit, err := s.inflict(ctx, unavailable, isBeat)
+	hit, err := s.injectFault(ctx, unavailable, isBeat)
 	if err == nil {
-		err = s.until(ctx, hit.at.Add(s.timeout+time.Second))
+		err = s.sleepUntil(ctx, hit.at.Add(s.timeout+time.Second))
 	}
 	if err != nil {
 		return fmt.Errorf("%w during an outage", err)
@@ -133,10 +133,10 @@ func (s *scene) cutOffAndStop(ctx context.Context) error {
 	if err := s.begin(ctx); err != nil {
 		return err
 	}
-	if _, err := s.inflict(ctx, foreignSuccess, isBeat); err != nil {
+	if _, err := s.injectFault(ctx, foreignSuccess, isBeat); err != nil {
 		return fmt.Errorf("no heartbeat arrived: %w", err)
 	}
-	if err := s.until(ctx, time.Now().Add(s.timeout/2)); err != nil { // the last answers may still be on their way
+	if err := s.sleepUntil(ctx, time.Now().Add(s.timeout/2)); err != nil { // the last responses may still be in transit
 		return fmt.Errorf("%w during an outage", err)
 	}
 	limit := s.newest(answeredBeat).at.Add(s.timeout + cutOffMargin)
@@ -144,7 +144,7 @@ func (s *scene) cutOffAndStop(ctx context.Context) error {
 		return fmt.Errorf("no heartbeat arrived during an outage: %w", err)
 	}
 	w, runs := s.overruns(ctx, limit)
-	_ = s.await(ctx, 0, func() bool { return len(s.newest(isBeat).Subscriptions) == 0 }) // the next line judges it
+	_ = s.await(ctx, 0, func() bool { return len(s.newest(isBeat).Subscriptions) == 0 })
 	if m := s.newest(isBeat); runs || len(m.Subscriptions) > 0 {
 		return fmt.Errorf("%q still ran when its next owner could start. With when_cut_off: stop, stop everything one "+
 			"timeout after you sent the last heartbeat that coordsvc answered", append(m.Subscriptions, w.name)[0])
@@ -155,7 +155,7 @@ func (s *scene) cutOffAndStop(ctx context.Context) error {
 
 // sameID starts a second worker under the program's id.
 func (s *scene) sameID(ctx context.Context) error {
-	s.stopTakes = slowly
+	s.stopTakes = slowStopTime
 	if err := s.begin(ctx); err != nil {
 		return err
 	}
@@ -166,7 +166,7 @@ func (s *scene) sameID(ctx context.Context) error {
 		beat()
 		return s.newest(answeredBeat).InstanceID != old.InstanceID
 	}
-	if err := s.await(ctx, slowly+2*Timeout, func() bool { return len(beat().Serve) > 0 }); err != nil {
+	if err := s.await(ctx, slowStopTime+2*Timeout, func() bool { return len(beat().Serve) > 0 }); err != nil {
 		return fmt.Errorf("its work did not move to a new process with its id: %w. Follow the list, whatever the outcome is", err)
 	}
 	granted := time.Now()
@@ -188,7 +188,7 @@ func (s *scene) sameID(ctx context.Context) error {
 	if !regexp.MustCompile(`^` + regexp.QuoteMeta(host) + `-\d+$`).MatchString(old.InstanceID) {
 		return nil
 	}
-	if err := s.await(ctx, slowly+Timeout, renamed); err != nil {
+	if err := s.await(ctx, slowStopTime+Timeout, renamed); err != nil {
 		return fmt.Errorf("it kept the id %s, which another process has: %w. Add a random suffix", old.InstanceID, err)
 	}
 	return nil

@@ -44,7 +44,7 @@ func (s *scene) prepare(ctx context.Context) error {
 	if _, err := s.awaitPhase(ctx, offer.Group, sub, "stopping", startWithin); err != nil {
 		return fmt.Errorf("it did not list %q in prepared: %w. Load what the answer has in prepare", sub, err)
 	}
-	if err := s.until(ctx, time.Now().Add(lineLag)); err != nil {
+	if err := s.sleepUntil(ctx, time.Now().Add(lineLag)); err != nil {
 		return fmt.Errorf("%w while it waited for its token", err)
 	}
 	if _, early := s.find(time.Time{}, func(m *message) bool { return m.runs(sub) }); early {

@@ -173,7 +173,7 @@ func (p *proxy) set(f fault) {
 	p.began = time.Now()
 	if f == cut {
 		for m, cancel := range p.open {
-			m.suffer(cut)
+			m.recordFault(cut)
 			cancel()
 		}
 	}
@@ -193,7 +193,7 @@ func (p *proxy) edit(change func()) {
 	change()
 }
 
-func (m *message) suffer(f fault) {
+func (m *message) recordFault(f fault) {
 	m.fault = f
 	m.hit = time.Now()
 }
@@ -223,13 +223,13 @@ func (p *proxy) admit(m *message, cancel context.CancelFunc) (fault, page) {
 	}
 	switch f := p.fault; {
 	case f == loseWin && m.kind == acquire, (f == loseResponse || f == repeatResponse) && m.kind == heartbeat:
-		m.suffer(f)
+		m.recordFault(f)
 		p.fault = noFault
 	case f == hanging && m.replica != p.hung:
 	case f == cut && time.Since(p.began) > refusedFor:
-		m.suffer(silent)
+		m.recordFault(silent)
 	case f >= unavailable:
-		m.suffer(f)
+		m.recordFault(f)
 	}
 	pages := foreignPages()
 	switch m.fault { //nolint:exhaustive // the others have no page
@@ -283,7 +283,7 @@ func (p *proxy) record(ctx context.Context, m *message, resp *http.Response) err
 	var f fault
 	p.edit(func() {
 		if p.fault == silent || (p.fault == hanging && p.hung == m.replica) {
-			m.suffer(silent)
+			m.recordFault(silent)
 		}
 		f = m.fault
 	})

@@ -19,15 +19,15 @@ const (
 )
 
 // endure keeps a fault up for a while after its first hit. The program must come back afterwards, with all its work.
-func (s *scene) endure(ctx context.Context, f fault, lasts time.Duration) (hit message, err error) {
+func (s *scene) checkSurvives(ctx context.Context, f fault, lasts time.Duration) (hit message, err error) {
 	var epoch int64
 	if s.program.candidacy != nil {
 		epoch = s.election(ctx, s.program.candidacy).Epoch
 	}
-	if hit, err = s.inflict(ctx, f, (*message).vital); err != nil {
+	if hit, err = s.injectFault(ctx, f, (*message).vital); err != nil {
 		return hit, fmt.Errorf("no request arrived: %w", err)
 	}
-	if err := s.until(ctx, hit.hit.Add(lasts)); err != nil {
+	if err := s.sleepUntil(ctx, hit.hit.Add(lasts)); err != nil {
 		return hit, err
 	}
 	s.proxy.set(noFault)
@@ -66,7 +66,7 @@ func (s *scene) awaitReturn(ctx context.Context, after time.Time) error {
 			return fmt.Errorf("no renewal followed: %w", err)
 		}
 	}
-	return s.until(ctx, time.Now().Add(lineLag/2)) // for the lines of work that it has just stopped
+	return s.sleepUntil(ctx, time.Now().Add(lineLag/2)) // wait for the output about work that has just stopped
 }
 
 // stoppedSince returns work that the program has stopped since a message, by its lines or by its heartbeats.
@@ -102,7 +102,7 @@ func (s *scene) lateResponses(ctx context.Context) error {
 	if err := s.begin(ctx); err != nil {
 		return err
 	}
-	if _, err := s.endure(ctx, late, s.timeout+time.Second); err != nil {
+	if _, err := s.checkSurvives(ctx, late, s.timeout+time.Second); err != nil {
 		return fmt.Errorf("%w when each answer took %s. Use an answer even if a newer request is open", err, lateBy)
 	}
 	return nil
@@ -114,7 +114,7 @@ func (s *scene) foreignResponses(ctx context.Context) error {
 	if err := s.launch(ctx, startWithin, (*message).vital); err != nil {
 		return err
 	}
-	if err := s.until(ctx, time.Now().Add(outage)); err != nil {
+	if err := s.sleepUntil(ctx, time.Now().Add(outage)); err != nil {
 		return fmt.Errorf("%w after a proxy's page at its start. %s", err, advice)
 	}
 	began := time.Now()
@@ -125,7 +125,7 @@ func (s *scene) foreignResponses(ctx context.Context) error {
 	if err := s.awaitReturn(ctx, began); err != nil {
 		return fmt.Errorf("after a proxy's page at its start, %w. %s", err, advice)
 	}
-	hit, err := s.endure(ctx, foreign, s.survivable(outage))
+	hit, err := s.checkSurvives(ctx, foreign, s.survivable(outage))
 	if err != nil {
 		return fmt.Errorf("%w after a proxy's pages. %s", err, advice)
 	}
@@ -162,7 +162,7 @@ func (s *scene) hangingReplica(ctx context.Context) error {
 	if err := s.awaitWork(ctx, &s.program); err != nil {
 		return err
 	}
-	if _, err := s.endure(ctx, hanging, s.timeout); err != nil {
+	if _, err := s.checkSurvives(ctx, hanging, s.timeout); err != nil {
 		return fmt.Errorf("%w while one of three replicas hung. If an answer is overdue, ask the next replica", err)
 	}
 	return nil
@@ -172,7 +172,7 @@ func (s *scene) shortCut(ctx context.Context) error {
 	if err := s.begin(ctx); err != nil {
 		return err
 	}
-	if _, err := s.endure(ctx, cut, s.survivable(shortCut)); err != nil {
+	if _, err := s.checkSurvives(ctx, cut, s.survivable(shortCut)); err != nil {
 		return fmt.Errorf("%w after a cut of %s. Retry quickly until disconnect_timeout_seconds is over", err, shortCut)
 	}
 	return nil
@@ -186,7 +186,7 @@ func (s *scene) longOutage(ctx context.Context) error {
 		return err
 	}
 	lasts := s.survivable(longOutage)
-	if _, err := s.endure(ctx, silent, lasts); err != nil {
+	if _, err := s.checkSurvives(ctx, silent, lasts); err != nil {
 		return fmt.Errorf("%w after %s without answers. Follow next_heartbeat_seconds, renew a lease after a tenth of "+
 			"it, and retry quickly near its end", err, lasts)
 	}

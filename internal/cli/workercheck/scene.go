@@ -200,7 +200,7 @@ func (s *scene) poll(ctx context.Context, within time.Duration, holds func() boo
 }
 
 // until lets the time pass. It fails if the program ends meanwhile.
-func (s *scene) until(ctx context.Context, t time.Time) error {
+func (s *scene) sleepUntil(ctx context.Context, t time.Time) error {
 	select {
 	case <-time.After(time.Until(t)):
 		return nil

@@ -42,7 +42,7 @@ func (s *scene) beginSteps(ctx context.Context) (sub string, first *stepReport, 
 		first = s.reported(time.Time{}, sub, func(r *stepReport) bool { return r.Succeeded > 0 })
 		return first != nil
 	}
-	if s.poll(ctx, 2*longestPeriod, succeeded) != nil {
+	if s.poll(ctx, 2*maxStepPeriod, succeeded) != nil {
 		return "", nil, skipError("it reports no success within 20 s")
 	}
 	return sub, first, nil
@@ -56,7 +56,7 @@ func (s *scene) runNow(ctx context.Context) error {
 	asked := time.Now()
 	s.post(ctx, workloadPath(s.first.Group)+"/run", object{"subscriptions": []string{sub}})
 	answers := func(r *stepReport) bool { return r.ExtraStep > 0 && r.Succeeded > 1 }
-	if err := s.await(ctx, 4*longestPeriod, func() bool { return s.reported(asked, sub, answers) != nil }); err != nil {
+	if err := s.await(ctx, 4*maxStepPeriod, func() bool { return s.reported(asked, sub, answers) != nil }); err != nil {
 		return fmt.Errorf("it did not run one more step, and return the grant's extra_step: %w", err)
 	}
 	return nil

@@ -12,7 +12,7 @@ import (
 )
 
 // longestPeriod is that of the slowest step that a story waits for.
-const longestPeriod = 10 * time.Second
+const maxStepPeriod = 10 * time.Second
 
 // save is a checkpoint in a heartbeat, or in a call for results.
 type save struct {
@@ -55,13 +55,13 @@ func (s *scene) pauseInWork(ctx context.Context) (sub string, err error) {
 		return "", err
 	}
 	if periodic {
-		_ = s.poll(ctx, longestPeriod, func() bool { return len(s.process.starts(sub)) > 0 }) // it may print nothing
+		_ = s.poll(ctx, maxStepPeriod, func() bool { return len(s.process.starts(sub)) > 0 }) // it may print nothing
 	}
 	s.pause(ctx, s.first.Group, sub)
 	if _, err := s.awaitPhase(ctx, s.first.Group, sub, "free", drainWithin); err != nil {
 		return "", fmt.Errorf("it did not stop %q: %w", sub, err)
 	}
-	return sub, s.until(ctx, time.Now().Add(lineLag))
+	return sub, s.sleepUntil(ctx, time.Now().Add(lineLag))
 }
 
 // resume returns once the subscription's work has started again, by the program's own lines.
@@ -87,7 +87,7 @@ func (s *scene) askedToStop(ctx context.Context) error {
 		return fmt.Errorf("it gave %q as the reason of a pause. Take the reason from the answer's stop", reasons[0])
 	}
 	const event = "its stop, or was cut short. Let it finish first"
-	if err := s.stoppedBy(time.Now().Add(-lineLag), sub, event); err != nil {
+	if err := s.checkStoppedBy(time.Now().Add(-lineLag), sub, event); err != nil {
 		return err
 	}
 	if err := s.resume(ctx, sub); err != nil {
@@ -167,7 +167,7 @@ func (s *scene) period(ctx context.Context) error {
 	stepped := func(n int) func() bool {
 		return func() bool { return len(s.process.starts(sub)) >= n && !s.works() }
 	}
-	if s.poll(ctx, 2*longestPeriod, stepped(2)) != nil {
+	if s.poll(ctx, 2*maxStepPeriod, stepped(2)) != nil {
 		return skipError("it does not print two steps within 20 s")
 	}
 	starts := s.process.starts(sub)
@@ -176,7 +176,7 @@ func (s *scene) period(ctx context.Context) error {
 	for range 3 { // a step that starts late shortens the next interval, because that step keeps its place
 		n := len(s.process.starts(sub))
 		s.post(ctx, workloadPath(s.first.Group)+"/restart", object{"subscriptions": []string{sub}})
-		if err := s.await(ctx, 2*longestPeriod, stepped(n+1)); err != nil {
+		if err := s.await(ctx, 2*maxStepPeriod, stepped(n+1)); err != nil {
 			return fmt.Errorf("no step followed a restart: %w", err)
 		}
 		starts = s.process.starts(sub)

@@ -19,14 +19,14 @@ type story struct {
 	// basic stories fail the check. The others only warn, unless the check is strict.
 	basic   bool
 	timeout time.Duration
-	needs   []need
+	needs   []precondition
 	run     func(*scene, context.Context) error
 }
 
 // need returns why a story does not apply to a program, or "".
-type need func(*profile) string
+type precondition func(*profile) string
 
-func unless(reason string, has func(*profile) bool) need {
+func unless(reason string, has func(*profile) bool) precondition {
 	return func(p *profile) string {
 		if has(p) {
 			return ""
@@ -49,39 +49,39 @@ func stories() []story {
 	prints := unless("it does not print when its work starts", func(p *profile) bool { return p.prints })
 	return []story{
 		{"start", true, Timeout, nil, (*scene).start},
-		{"lost answer", true, Timeout, []need{beats}, (*scene).lostResponse},
-		{"outage", true, Timeout, []need{beats}, (*scene).outage},
-		{"drain", true, Timeout, []need{beats}, (*scene).drain},
-		{"restart", true, Timeout, []need{beats}, (*scene).restart},
-		{"loss", true, Timeout, []need{beats}, (*scene).loss},
-		{"directive", false, Timeout, []need{beats}, (*scene).directive},
-		{"late answers", false, Timeout, []need{brief}, (*scene).lateResponses},
-		{"foreign answers", false, Timeout, []need{brief}, (*scene).foreignResponses},
-		{"hanging replica", false, shortestTimeout, []need{brief}, (*scene).hangingReplica},
-		{"hanging replica and stop", false, shortestTimeout, []need{placed}, (*scene).hangingReplicaAndStop},
-		{"short cut", false, defaultTimeout, []need{holds}, (*scene).shortCut},
-		{"long outage", false, defaultTimeout, []need{stops, brief}, (*scene).longOutage},
-		{"cut off and continue", false, Timeout, []need{placed}, (*scene).cutOffAndContinue},
-		{"cut off and stop", false, Timeout, []need{placed}, (*scene).cutOffAndStop},
-		{"slow stop", false, Timeout, []need{placed, prints}, (*scene).slowStop},
-		{"last worker", false, defaultTimeout, []need{placed}, (*scene).lastWorker},
-		{"stop in outage", false, defaultTimeout, []need{placed}, (*scene).stopInOutage},
-		{"same id", false, Timeout, []need{placed, holds}, (*scene).sameID},
-		{"members", false, Timeout, []need{open}, (*scene).members},
-		{"cordon", false, Timeout, []need{placed}, (*scene).cordon},
-		{"prepare", false, Timeout, []need{prepares}, (*scene).prepare},
-		{"asked to stop", false, Timeout, []need{placed}, (*scene).askedToStop},
-		{"checkpoint", false, Timeout, []need{placed}, (*scene).checkpoint},
-		{"period", false, Timeout, []need{placed}, (*scene).period},
-		{"run now", false, Timeout, []need{placed}, (*scene).runNow},
-		{"waiting step", false, Timeout, []need{placed}, (*scene).waitingStep},
-		{"finishing step", false, Timeout, []need{placed}, (*scene).finishingStep},
-		{"standby", false, Timeout, []need{elects}, (*scene).standby},
-		{"hanging standby", false, Timeout, []need{elects}, (*scene).hangingStandby},
-		{"lost win", false, Timeout, []need{elects, brief}, (*scene).lostWin},
-		{"lost lease", false, Timeout, []need{elects, brief, prints}, (*scene).lostLease},
-		{"deaf leader", false, Timeout, []need{elects, brief}, (*scene).deafLeader},
-		{"slow leader", false, Timeout, []need{elects, brief, prints}, (*scene).slowLeader},
+		{"lost answer", true, Timeout, []precondition{beats}, (*scene).lostResponse},
+		{"outage", true, Timeout, []precondition{beats}, (*scene).outage},
+		{"drain", true, Timeout, []precondition{beats}, (*scene).drain},
+		{"restart", true, Timeout, []precondition{beats}, (*scene).restart},
+		{"loss", true, Timeout, []precondition{beats}, (*scene).loss},
+		{"directive", false, Timeout, []precondition{beats}, (*scene).directive},
+		{"late answers", false, Timeout, []precondition{brief}, (*scene).lateResponses},
+		{"foreign answers", false, Timeout, []precondition{brief}, (*scene).foreignResponses},
+		{"hanging replica", false, shortestTimeout, []precondition{brief}, (*scene).hangingReplica},
+		{"hanging replica and stop", false, shortestTimeout, []precondition{placed}, (*scene).hangingReplicaAndStop},
+		{"short cut", false, defaultTimeout, []precondition{holds}, (*scene).shortCut},
+		{"long outage", false, defaultTimeout, []precondition{stops, brief}, (*scene).longOutage},
+		{"cut off and continue", false, Timeout, []precondition{placed}, (*scene).cutOffAndContinue},
+		{"cut off and stop", false, Timeout, []precondition{placed}, (*scene).cutOffAndStop},
+		{"slow stop", false, Timeout, []precondition{placed, prints}, (*scene).slowStop},
+		{"last worker", false, defaultTimeout, []precondition{placed}, (*scene).lastWorker},
+		{"stop in outage", false, defaultTimeout, []precondition{placed}, (*scene).stopInOutage},
+		{"same id", false, Timeout, []precondition{placed, holds}, (*scene).sameID},
+		{"members", false, Timeout, []precondition{open}, (*scene).members},
+		{"cordon", false, Timeout, []precondition{placed}, (*scene).cordon},
+		{"prepare", false, Timeout, []precondition{prepares}, (*scene).prepare},
+		{"asked to stop", false, Timeout, []precondition{placed}, (*scene).askedToStop},
+		{"checkpoint", false, Timeout, []precondition{placed}, (*scene).checkpoint},
+		{"period", false, Timeout, []precondition{placed}, (*scene).period},
+		{"run now", false, Timeout, []precondition{placed}, (*scene).runNow},
+		{"waiting step", false, Timeout, []precondition{placed}, (*scene).waitingStep},
+		{"finishing step", false, Timeout, []precondition{placed}, (*scene).finishingStep},
+		{"standby", false, Timeout, []precondition{elects}, (*scene).standby},
+		{"hanging standby", false, Timeout, []precondition{elects}, (*scene).hangingStandby},
+		{"lost win", false, Timeout, []precondition{elects, brief}, (*scene).lostWin},
+		{"lost lease", false, Timeout, []precondition{elects, brief, prints}, (*scene).lostLease},
+		{"deaf leader", false, Timeout, []precondition{elects, brief}, (*scene).deafLeader},
+		{"slow leader", false, Timeout, []precondition{elects, brief, prints}, (*scene).slowLeader},
 	}
 }
 

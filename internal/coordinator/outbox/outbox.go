@@ -47,7 +47,7 @@ type Outbox struct {
 
 	mu sync.Mutex
 	// owed has the processes whose serve lists must be published.
-	owed       map[process]bool
+	pending    map[process]bool
 	listQueued ports.Broadcast
 }
 
@@ -60,11 +60,15 @@ func (p process) name() string { return state.Name(p.peer.Group, p.peer.Instance
 
 // New returns an Outbox that publishes nothing until Run.
 func New(o Options) *Outbox {
-	return &Outbox{opts: o, assignments: make(chan *state.Assignment, maxQueuedAssignments), owed: map[process]bool{}}
+	return &Outbox{
+		opts:        o,
+		assignments: make(chan *state.Assignment, maxQueuedAssignments),
+		pending:     map[process]bool{},
+	}
 }
 
 // Reset drops the queued serve lists at the start of a term. They would answer heartbeats that a restored store lacks.
-func (o *Outbox) Reset() { o.takeOwed() }
+func (o *Outbox) Reset() { o.takePending() }
 
 // Stored queues the assignments that a ledger entry created, and the serve lists that it changed.
 func (o *Outbox) Stored(d *state.Draft) {
@@ -84,15 +88,15 @@ func (o *Outbox) Stored(d *state.Draft) {
 
 // Answer queues the serve list of a heartbeat's sender, unless the heartbeat shows that it already follows that list.
 // A worker with when_cut_off: stop always gets its list, because it stops without one.
-func (o *Outbox) Answer(hb *model.Heartbeat) {
+func (o *Outbox) RespondTo(hb *model.Heartbeat) {
 	list := o.opts.Rules.Placement().ServeList(o.opts.View(), o.opts.Now(), hb.Key(), hb.Incarnation)
-	if list != nil && (list.StopWhenCutOff || !follows(hb, list)) {
+	if list != nil && (list.StopWhenCutOff || !hasAppliedList(hb, list)) {
 		o.queueList(process{hb.Key(), hb.Incarnation})
 	}
 }
 
 // follows reports whether a heartbeat has a list's latest change, and runs exactly the list's subscriptions.
-func follows(hb *model.Heartbeat, list *model.ServeList) bool {
+func hasAppliedList(hb *model.Heartbeat, list *model.ServeList) bool {
 	if hb.Follows == 0 || uint64(hb.Follows) < list.Changed {
 		return false
 	}
@@ -109,15 +113,15 @@ func follows(hb *model.Heartbeat, list *model.ServeList) bool {
 func (o *Outbox) queueList(p process) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	o.owed[p] = true
+	o.pending[p] = true
 	o.listQueued.Notify()
 }
 
-func (o *Outbox) takeOwed() []process {
+func (o *Outbox) takePending() []process {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	owed := slices.SortedFunc(maps.Keys(o.owed), func(a, b process) int { return cmp.Compare(a.name(), b.name()) })
-	clear(o.owed)
+	owed := slices.SortedFunc(maps.Keys(o.pending), func(a, b process) int { return cmp.Compare(a.name(), b.name()) })
+	clear(o.pending)
 	return owed
 }
 
@@ -151,7 +155,7 @@ func (o *Outbox) publishLists(ctx context.Context) {
 		more := o.listQueued.Changed()
 		var sending errgroup.Group
 		sending.SetLimit(maxListsAtOnce)
-		for _, to := range o.takeOwed() {
+		for _, to := range o.takePending() {
 			sending.Go(func() error { return o.publishList(ctx, to) })
 		}
 		if err := sending.Wait(); err != nil && ctx.Err() == nil {

@@ -34,8 +34,8 @@ func (s *Store) Load(ctx context.Context, session string) (map[string][]byte, ui
 	if err != nil {
 		return nil, 0, err
 	}
-	if s.Respells() || slices.ContainsFunc(keys, s.isRespelled) {
-		s.beginRespelling(keys)
+	if s.EscapesKeys() || slices.ContainsFunc(keys, s.isEscaped) {
+		s.startEscaping(keys)
 	}
 	number := ledger.NextNumber(stored, time.Now())
 	next := head{Number: number, Hash: ledger.Entry{Number: number}.Hash(session), Loaded: true, Resumed: s.resumed}
@@ -101,7 +101,7 @@ func (s *Store) fetch(ctx context.Context, keys []string) (map[string][]byte, er
 	newest := make(map[string]*api.KVPair, len(keys))
 	reads, ctx := errgroup.WithContext(ctx)
 	reads.SetLimit(pagesAtOnce)
-	for _, read := range s.plan(keys) {
+	for _, read := range s.planReads(keys) {
 		reads.Go(func() error {
 			ctx, cancel := context.WithTimeout(ctx, loadTimeout)
 			defer cancel()
@@ -131,7 +131,7 @@ func (s *Store) fetch(ctx context.Context, keys []string) (map[string][]byte, er
 
 // plan returns the requests that read some keys. A key that Consul may reject can only be read by a prefix that it
 // accepts, so that key's family is read as a whole.
-func (s *Store) plan(keys []string) (reads []func(context.Context) (api.KVPairs, error)) {
+func (s *Store) planReads(keys []string) (reads []func(context.Context) (api.KVPairs, error)) {
 	whole := map[string]int{}
 	for _, key := range keys {
 		if isRejected(key) {

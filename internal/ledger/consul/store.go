@@ -39,8 +39,8 @@ type Store struct {
 	// resumed is the newest entry that the last load found.
 	resumed uint64
 	// respells is true once Consul is known to reject some keys. leftovers are those of them that it has.
-	respells  atomic.Bool
-	leftovers map[string]bool
+	escapesKeys atomic.Bool
+	leftovers   map[string]bool
 }
 
 var _ ledger.Store = (*Store)(nil)
@@ -89,7 +89,7 @@ func (h head) newestEntry() uint64 {
 
 // Append implements ledger.Store.
 func (s *Store) Append(ctx context.Context, session string, e ledger.Entry) error {
-	if session == "" { // an unlocked key has this session
+	if session == "" { // Consul would match this against an unlocked key
 		return ledger.ErrDeposed
 	}
 	next := head{Number: e.Number, Hash: e.Hash(session)}
@@ -100,14 +100,14 @@ func (s *Store) Append(ctx context.Context, session string, e ledger.Entry) erro
 		return ledger.ErrDeposed
 	}
 	err := s.write(ctx, session, next, e.Writes)
-	if s.Respells() || !errors.Is(err, errInvalidKey) {
+	if s.EscapesKeys() || !errors.Is(err, errInvalidKey) {
 		return err
 	}
 	keys, err := s.keys(ctx)
 	if err != nil {
 		return err
 	}
-	s.beginRespelling(keys)
+	s.startEscaping(keys)
 	return s.write(ctx, session, next, e.Writes)
 }
 
@@ -138,7 +138,7 @@ func (s *Store) write(ctx context.Context, session string, next head, writes map
 			ledger.ErrTooLarge)
 	}
 	index, err := s.commit(ctx, ops)
-	if errors.Is(err, ledger.ErrDeposed) { // or it is there already, and the answer was lost
+	if errors.Is(err, ledger.ErrDeposed) { // an earlier attempt may have succeeded without our getting its response
 		index, err = s.confirmStored(ctx, next, err)
 	}
 	if err == nil {

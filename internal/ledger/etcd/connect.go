@@ -23,7 +23,7 @@ import (
 )
 
 type engine struct {
-	*kv.Link[*client]
+	*kv.Connection[*client]
 
 	opts  kv.Options
 	url   *endpoint.URL
@@ -59,7 +59,7 @@ func New(o kv.Options) (kv.Engine, error) {
 		lock: root + "/lock", head: root + "/head", missed: root + "/missed", records: root + "/record/",
 		gauge: gauge{fill: model.Fill{Unknown: true}},
 	}
-	e.Link = kv.NewLink("etcd", &o, e.connect)
+	e.Connection = kv.NewConnection("etcd", &o, e.connect)
 	e.IsBusy = func(err error) bool {
 		err = rpctypes.Error(err)
 		// An invalid token is temporary too: the stream of renewals outlives its login, and a new stream logs in again.
@@ -72,7 +72,7 @@ func New(o kv.Options) (kv.Engine, error) {
 // connect takes one node. With all, the client would keep sending a share of its requests to one that is cut off.
 func (e *engine) connect(ctx context.Context, attempt int) (_ *client, err error) {
 	dial := func(ctx context.Context, address string) (net.Conn, error) {
-		return e.opts.Noting(endpoint.DialAnyAddress)(ctx, "tcp", address)
+		return e.opts.WrapDialer(endpoint.DialAnyAddress)(ctx, "tcp", address)
 	}
 	// The client's context bounds its login, and then lasts as long as the client.
 	life, end := context.WithCancel(context.WithoutCancel(ctx))
@@ -89,7 +89,7 @@ func (e *engine) connect(ctx context.Context, attempt int) (_ *client, err error
 		}
 	}
 	connected, err := clientv3.New(config)
-	return &client{Client: connected, tls: config.TLS}, explain(err)
+	return &client{Client: connected, tls: config.TLS}, explainError(err)
 }
 
 // failFast gives the cause instead of a timeout, if the node is down or has no leader.

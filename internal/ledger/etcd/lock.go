@@ -11,12 +11,12 @@ import (
 )
 
 // sessionForm has the lock's lease, and the revision that created it. Revisions alone repeat after a restore.
-const sessionForm = "%x-%d"
+const sessionFormat = "%x-%d"
 
 // fence returns a session's lease, and the conditions under which it holds the lock.
 func (e *engine) fence(session string) (lease clientv3.LeaseID, holds []clientv3.Cmp) {
 	revision := int64(-1) // an absent key has 0
-	_, _ = fmt.Sscanf(session, sessionForm, &lease, &revision)
+	_, _ = fmt.Sscanf(session, sessionFormat, &lease, &revision)
 	return lease, []clientv3.Cmp{
 		clientv3.Compare(clientv3.CreateRevision(e.lock), "=", revision),
 		clientv3.Compare(clientv3.LeaseValue(e.lock), "=", lease),
@@ -30,22 +30,22 @@ func (e *engine) Take(ctx context.Context, holder string) (session string, taken
 	err = e.Do(ctx, func(ctx context.Context, c *client) error {
 		lease, err := c.Grant(ctx, int64(e.opts.Lease.Seconds()))
 		if err != nil {
-			return explain(err)
+			return explainError(err)
 		}
-		session = fmt.Sprintf(sessionForm, lease.ID, -1) // enough for Free
+		session = fmt.Sprintf(sessionFormat, lease.ID, -1) // Free needs only the lease ID
 		put := clientv3.OpPut(e.lock, holder, clientv3.WithLease(lease.ID))
 		response, err := c.Txn(ctx).If(absent(e.lock)).Then(put).Commit()
 		if err == nil && response.Succeeded {
-			session = fmt.Sprintf(sessionForm, lease.ID, response.Header.GetRevision())
+			session = fmt.Sprintf(sessionFormat, lease.ID, response.Header.GetRevision())
 			taken = true
 		}
-		return explain(err)
+		return explainError(err)
 	})
 	return session, taken, err
 }
 
 // Hold implements kv.Engine. etcd renews a lease without a quorum, so only the transaction proves anything.
-func (e *engine) Hold(ctx context.Context, session, holder string) (held bool, err error) {
+func (e *engine) Renew(ctx context.Context, session, holder string) (held bool, err error) {
 	lease, holds := e.fence(session)
 	then := clientv3.OpGet(e.lock) // a transaction without any operation would need no quorum either
 	if holder != "" {
@@ -53,11 +53,11 @@ func (e *engine) Hold(ctx context.Context, session, holder string) (held bool, e
 	}
 	err = e.Do(ctx, func(ctx context.Context, c *client) error {
 		if err := c.renew(ctx, lease); err != nil {
-			return unlessExpired(err)
+			return ignoreLeaseNotFound(err)
 		}
 		response, err := c.Txn(ctx).If(holds...).Then(then).Commit()
 		held = err == nil && response.Succeeded
-		return explain(err)
+		return explainError(err)
 	})
 	return held, err
 }
@@ -98,11 +98,11 @@ func (e *engine) Free(ctx context.Context, session string) error {
 	lease, _ := e.fence(session)
 	return e.Do(ctx, func(ctx context.Context, c *client) error {
 		_, err := c.Revoke(ctx, lease)
-		return unlessExpired(err)
+		return ignoreLeaseNotFound(err)
 	})
 }
 
-func unlessExpired(err error) error {
+func ignoreLeaseNotFound(err error) error {
 	if errors.Is(err, rpctypes.ErrLeaseNotFound) {
 		return nil
 	}

@@ -19,7 +19,7 @@ import (
 const pageSize = 5000
 
 // found returns what a transaction's operation has read, or nil.
-func found(response *clientv3.TxnResponse, operation int) *mvccpb.KeyValue {
+func resultAt(response *clientv3.TxnResponse, operation int) *mvccpb.KeyValue {
 	if all := response.Responses[operation].GetResponseRange().GetKvs(); len(all) > 0 {
 		return all[0]
 	}
@@ -27,19 +27,19 @@ func found(response *clientv3.TxnResponse, operation int) *mvccpb.KeyValue {
 }
 
 // Look implements kv.Engine.
-func (e *engine) Look(ctx context.Context) (s kv.Snapshot, err error) {
+func (e *engine) ReadState(ctx context.Context) (s kv.Snapshot, err error) {
 	err = e.Do(ctx, func(ctx context.Context, c *client) error {
 		response, err := c.Txn(ctx).
 			Then(clientv3.OpGet(e.lock), clientv3.OpGet(e.head), clientv3.OpGet(e.missed)).Commit()
 		if err != nil {
-			return explain(err)
+			return explainError(err)
 		}
-		lock, head, missed := found(response, 0), found(response, 1), found(response, 2)
+		lock, head, missed := resultAt(response, 0), resultAt(response, 1), resultAt(response, 2)
 		s = kv.Snapshot{
 			Holder: string(lock.GetValue()), Head: string(head.GetValue()), Missed: string(missed.GetValue()),
 		}
 		if lock != nil {
-			s.Session = fmt.Sprintf(sessionForm, lock.GetLease(), lock.GetCreateRevision())
+			s.Session = fmt.Sprintf(sessionFormat, lock.GetLease(), lock.GetCreateRevision())
 		}
 		s.Fill, s.Caution = e.gauge.read(c)
 		return nil
@@ -64,13 +64,13 @@ func (e *engine) Commit(ctx context.Context, commit kv.Commit) (done bool, err e
 	}
 	err = e.Do(ctx, func(ctx context.Context, c *client) error {
 		response, err := c.Txn(ctx).If(append(holds, follows)...).Then(writes...).Else(clientv3.OpGet(e.head)).Commit()
-		done = err == nil && (response.Succeeded || string(found(response, 0).GetValue()) == commit.Head)
-		return explain(err)
+		done = err == nil && (response.Succeeded || string(resultAt(response, 0).GetValue()) == commit.Head)
+		return explainError(err)
 	})
 	return done, err
 }
 
-func explain(err error) error {
+func explainError(err error) error {
 	switch {
 	case errors.Is(err, rpctypes.ErrTooManyOps), errors.Is(err, rpctypes.ErrRequestTooLarge):
 		return fmt.Errorf("%w: %w", ledger.ErrTooLarge, err)
@@ -87,7 +87,7 @@ func (e *engine) Records(ctx context.Context) (records map[string][]byte, err er
 	records = map[string][]byte{}
 	var revision int64
 	for from, more := e.records, true; more && err == nil; {
-		err = e.Page(ctx, func(ctx context.Context, c *client) error {
+		err = e.DoPage(ctx, func(ctx context.Context, c *client) error {
 			page, err := c.Get(ctx, from, clientv3.WithRange(clientv3.GetPrefixRangeEnd(e.records)),
 				clientv3.WithLimit(pageSize), clientv3.WithRev(revision))
 			if err != nil {
@@ -106,9 +106,9 @@ func (e *engine) Records(ctx context.Context) (records map[string][]byte, err er
 }
 
 // NoteMissed implements kv.Engine.
-func (e *engine) NoteMissed(ctx context.Context, missed string) error {
+func (e *engine) SetMissed(ctx context.Context, missed string) error {
 	return e.Do(ctx, func(ctx context.Context, c *client) error {
 		_, err := c.Put(ctx, e.missed, missed)
-		return explain(err)
+		return explainError(err)
 	})
 }

@@ -20,7 +20,7 @@ const (
 	measureEvery = 5 * time.Second
 	remedy       = "Run etcdctl compact and etcdctl defrag, and set etcd's --auto-compaction-retention=10m."
 	// blindAfter is the number of consecutive failures to measure the size that a restart of etcd does not explain.
-	blindAfter = 3
+	maxMeasureFailures = 3
 )
 
 // gauge compares the size of etcd's file with its quota, as etcd does before each write.
@@ -37,20 +37,20 @@ func (g *gauge) read(c *client) (_ model.Fill, caution string) {
 	defer g.mu.Unlock()
 	if time.Since(g.began) > measureEvery {
 		g.began = time.Now()
-		go func() { g.note(c.measure()) }()
+		go func() { g.record(c.measure()) }()
 	}
-	if g.failures >= blindAfter {
+	if g.failures >= maxMeasureFailures {
 		return model.Fill{Unknown: true}, "etcd shows its quota neither in its status nor at /metrics, so no alarm " +
 			"says when it fills up. Watch its size yourself, and set --auto-compaction-retention."
 	}
 	return g.fill, ""
 }
 
-func (g *gauge) note(size, quota int64) {
+func (g *gauge) record(size, quota int64) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.failures++
-	if size > 0 && quota != 0 { // a negative quota is none
+	if size > 0 && quota != 0 { // a negative quota means unlimited
 		g.fill = model.Fill{Used: size, Limit: max(quota, 0), Remedy: remedy}
 		g.failures = 0
 	}

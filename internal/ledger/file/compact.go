@@ -8,9 +8,9 @@ import (
 
 const (
 	// worthCompacting is the least free space for which the file is copied.
-	worthCompacting = 16 << 20
+	minFreeToCompact = 16 << 20
 	// quickToCopy is the most data that is copied while requests wait. More is copied only when a term begins.
-	quickToCopy = 32 << 20
+	maxLiveCompaction = 32 << 20
 )
 
 // compact replaces a file that is three quarters free by a copy, if at most limit bytes are in use. bbolt never shrinks
@@ -19,14 +19,14 @@ const (
 func (s *Store) compact(limit int64) {
 	free := int64(s.db.Stats().FreeAlloc)
 	size := int64(0)
-	if s.cramped || free < worthCompacting ||
+	if s.compactFailed || free < minFreeToCompact ||
 		s.db.View(func(tx *bolt.Tx) error { size = tx.Size(); return nil }) != nil {
 		return
 	}
 	if used := size - free; used > limit || 3*used > free {
 		return
 	}
-	s.cramped = s.Scrub() != nil
+	s.compactFailed = s.Scrub() != nil
 }
 
 // Scrub replaces the file by a copy without free pages. It implements ledger.Scrubber.
@@ -36,13 +36,13 @@ func (s *Store) Scrub() error {
 		if smaller, err = openDatabase(path, time.Second); err != nil {
 			return err
 		}
-		return bolt.Compact(smaller, s.db, quickToCopy)
+		return bolt.Compact(smaller, s.db, maxLiveCompaction)
 	})
 	unused := smaller
 	if err == nil {
 		unused = s.db
 		s.db = smaller
-		s.moved = true
+		s.dirUnsynced = true
 	}
 	if unused != nil {
 		_ = unused.Close() // its file is removed already
@@ -52,11 +52,11 @@ func (s *Store) Scrub() error {
 
 // update is a transaction that is durable when it returns: a crash must not bring the replaced file back.
 func (s *Store) update(change func(*bolt.Tx) error) error {
-	if s.moved {
+	if s.dirUnsynced {
 		if err := s.dir.Sync(); err != nil {
 			return err
 		}
-		s.moved = false
+		s.dirUnsynced = false
 	}
 	return s.db.Update(change)
 }

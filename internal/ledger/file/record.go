@@ -50,17 +50,17 @@ type head struct {
 	number uint64
 	count  uint64
 	// print is the XOR of all records' fingerprints, so that it is kept up to date one record at a time.
-	print uint64
+	fingerprint uint64
 }
 
 func (h *head) add(key []byte, number uint64) {
 	h.count++
-	h.print ^= fingerprint(key, number)
+	h.fingerprint ^= fingerprint(key, number)
 }
 
 func (h *head) remove(key []byte, number uint64) {
 	h.count--
-	h.print ^= fingerprint(key, number)
+	h.fingerprint ^= fingerprint(key, number)
 }
 
 // fingerprint names one version of a record; the record's own checksum ties its value to both.
@@ -75,7 +75,7 @@ func fingerprint(key []byte, number uint64) uint64 {
 
 func (h head) put(tx *bolt.Tx) error {
 	var value []byte
-	for _, n := range []uint64{h.count, h.print} {
+	for _, n := range []uint64{h.count, h.fingerprint} {
 		value = binary.BigEndian.AppendUint64(value, n)
 	}
 	return tx.Bucket(headBucket).Put(headKey, encode(headKey, h.number, value))

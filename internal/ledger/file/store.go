@@ -34,7 +34,7 @@ type Store struct {
 	resumed uint64
 	// moved is true if the file was replaced, and the directory has not been synced since. cramped is true if
 	// compacting has failed.
-	moved, cramped bool
+	dirUnsynced, compactFailed bool
 }
 
 var _ ledger.Store = (*Store)(nil)
@@ -54,7 +54,7 @@ func Open(ctx context.Context, o Options) (*Store, error) {
 	s := &Store{dir: dir}
 	if err = dir.Prepare(time.Now(), createEmpty); err == nil {
 		s.db, err = openDatabase(dir.Database(), o.LockTimeout)
-		err = damaged(dir.Database(), err)
+		err = describeError(dir.Database(), err)
 	}
 	if err != nil {
 		return nil, errors.Join(err, dir.Close())
@@ -63,7 +63,7 @@ func Open(ctx context.Context, o Options) (*Store, error) {
 }
 
 // damaged adds the database's path to an error, and advice if the database is corrupt.
-func damaged(path string, err error) error {
+func describeError(path string, err error) error {
 	if !errors.Is(err, ledger.ErrCorrupt) {
 		return err
 	}
@@ -120,7 +120,7 @@ func (s *Store) Load(_ context.Context, session string) (records map[string][]by
 	var found head
 	err = s.update(func(tx *bolt.Tx) error {
 		if records, found, err = read(tx); err != nil {
-			return damaged(s.dir.Database(), err)
+			return describeError(s.dir.Database(), err)
 		}
 		s.resumed = newestEntry(tx, found)
 		found.number = ledger.NextNumber(found.number, time.Now())
@@ -130,7 +130,7 @@ func (s *Store) Load(_ context.Context, session string) (records map[string][]by
 		return nil, 0, classify(err)
 	}
 	s.session = session
-	s.cramped = false
+	s.compactFailed = false
 	s.compact(math.MaxInt64)
 	return records, found.number, nil
 }
@@ -180,7 +180,7 @@ func (s *Store) Append(_ context.Context, session string, e ledger.Entry) (err e
 		switch {
 		case err != nil:
 			return err
-		case now.number == e.Number && holds(tx, e):
+		case now.number == e.Number && isLastEntry(tx, e):
 			return nil
 		case now.number != e.Number-1:
 			return ledger.ErrDeposed
@@ -210,13 +210,13 @@ func (s *Store) Append(_ context.Context, session string, e ledger.Entry) (err e
 		return now.put(tx)
 	})
 	if err == nil {
-		s.compact(quickToCopy)
+		s.compact(maxLiveCompaction)
 	}
 	return classify(err)
 }
 
 // holds reports whether an entry is the last one that was written.
-func holds(tx *bolt.Tx, e ledger.Entry) bool {
+func isLastEntry(tx *bolt.Tx, e ledger.Entry) bool {
 	for key, value := range e.Writes {
 		number, is, err := decode([]byte(key), tx.Bucket(recordsBucket).Get([]byte(key)))
 		if value == nil && err != nil {

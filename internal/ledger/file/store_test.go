@@ -229,7 +229,7 @@ func TestAppendResumesAfterAFailedSync(t *testing.T) {
 	_, number, err := s.Load(t.Context(), "2")
 	require.NoError(t, err)
 	e := ledger.Entry{Number: number + 1, Writes: map[string][]byte{"b": nil}}
-	s.moved = true // the next write syncs the directory first
+	s.dirUnsynced = true // the next write syncs the directory first
 	require.NoError(t, os.Rename(dir, dir+".away"))
 	require.ErrorIs(t, s.Append(t.Context(), "2", e), ledger.ErrUnavailable)
 	require.NoError(t, os.Rename(dir+".away", dir))

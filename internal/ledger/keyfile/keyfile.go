@@ -87,7 +87,7 @@ func (f *File) Run(ctx context.Context) error {
 func (f *File) reread() {
 	old := f.current.Load()
 	keys, err := Read(f.path)
-	if err == nil && !mayFollow(keys, old.keys) {
+	if err == nil && !isValidRotation(keys, old.keys) {
 		err = fmt.Errorf("%s: has none of the keys in use (%s), so it may have been overwritten; keep one of them "+
 			"below the new key", f.path, strings.Join(old.keys.IDs(), ", "))
 	}
@@ -102,7 +102,7 @@ func (f *File) reread() {
 
 // mayFollow reports whether keys can be the next version of old. A file with only new keys is more likely a mistake,
 // and the secrets would be lost with the correction of it.
-func mayFollow(keys, old seal.Keys) bool {
+func isValidRotation(keys, old seal.Keys) bool {
 	had := slices.DeleteFunc(old.IDs(), func(id string) bool { return id == seal.None })
 	return len(had) == 0 || slices.ContainsFunc(had, func(id string) bool { return slices.Contains(keys.IDs(), id) })
 }

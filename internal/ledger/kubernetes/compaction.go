@@ -46,8 +46,8 @@ func (s *Store) advanceCompaction(ctx context.Context) {
 	case c != nil && c.floor == s.head.Floor:
 		s.stopCompaction()
 	}
-	if floor := s.head.Floor; floor != s.swept { // also after a leader that was killed before it deleted them
-		s.swept = floor
+	if floor := s.head.Floor; floor != s.deletedBelow {
+		s.deletedBelow = floor
 		s.background.Go(func() { s.deleteBelow(ctx, floor) })
 	}
 }
@@ -57,7 +57,7 @@ func (s *Store) startCompaction(ctx context.Context) {
 	ctx, c.cancel = context.WithCancel(ctx)
 	s.compaction = c
 	s.background.Go(func() {
-		retry := elector.Retries()
+		retry := elector.NewBackOff()
 		retry.MaxInterval = time.Minute
 		for err := s.compact(ctx, c); err != nil && ctx.Err() == nil; err = s.compact(ctx, c) {
 			if errors.Is(err, ledger.ErrCorrupt) {
@@ -66,7 +66,7 @@ func (s *Store) startCompaction(ctx context.Context) {
 			} else {
 				s.opts.Logger.Warn("compaction failed, retrying", "error", err)
 			}
-			elector.Pause(ctx, retry.NextBackOff())
+			elector.Sleep(ctx, retry.NextBackOff())
 		}
 	})
 }

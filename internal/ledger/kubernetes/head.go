@@ -66,7 +66,7 @@ func (s *Store) commit(ctx context.Context, next head) error {
 		switch {
 		case err != nil:
 			return err
-		case stored.Hash == next.Hash: // the answer to an earlier attempt was lost
+		case stored.Hash == next.Hash: // an earlier attempt succeeded, but its response was lost
 			s.head = stored
 			return nil
 		case stored.Hash != s.head.Hash:

@@ -29,7 +29,7 @@ type leaseSpec struct {
 }
 
 // holding is the content of the Lease object.
-type holding struct {
+type leaseState struct {
 	// session is "" while the Lease is free.
 	session string
 	// holder has no Secret.
@@ -41,9 +41,9 @@ type holding struct {
 	version version
 }
 
-func (s *Store) readLease(ctx context.Context) (holding, error) {
+func (s *Store) readLease(ctx context.Context) (leaseState, error) {
 	o, err := s.leases.get(ctx, "leader")
-	h := holding{
+	h := leaseState{
 		session: o.Metadata.Annotations[annotationSession], renewal: o.Spec.RenewTime,
 		length: time.Duration(o.Spec.LeaseDurationSeconds) * time.Second, version: o.Metadata.version,
 	}
@@ -53,7 +53,7 @@ func (s *Store) readLease(ctx context.Context) (holding, error) {
 }
 
 // writeLease replaces h.version by a renewed h.
-func (s *Store) writeLease(ctx context.Context, h holding) error {
+func (s *Store) writeLease(ctx context.Context, h leaseState) error {
 	h.holder.Secret = ""
 	holder, err := json.Marshal(h.holder)
 	if err != nil {
@@ -94,7 +94,7 @@ type lease struct {
 
 	mu sync.Mutex
 	// seen was read last. Unless it is renewed, it is free from freeAt, on the clock of elector.Elapsed.
-	seen   holding
+	seen   leaseState
 	freeAt time.Duration
 	// free is the verdict of that read, unless a later one had an error.
 	free bool
@@ -116,7 +116,7 @@ func (l *lease) Read(ctx context.Context, index uint64, wait time.Duration) (ele
 		l.free = false
 		return elector.LockState{}, err
 	}
-	seen := l.judge(h, asked)
+	seen := l.observe(h, asked)
 	if seen.Session != "" && seen.Holder.Epoch != 0 {
 		seen.Holder.Secret, err = l.secretOf(ctx, seen.Session)
 	}
@@ -124,10 +124,10 @@ func (l *lease) Read(ctx context.Context, index uint64, wait time.Duration) (ele
 }
 
 // judge decides whether the Lease was free at the time of the request.
-func (l *lease) judge(h holding, asked time.Duration) elector.LockState {
+func (l *lease) observe(h leaseState, asked time.Duration) elector.LockState {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if h.version == (version{}) && l.seen.session != "" { // its holder does not know of the deletion yet
+	if h.version == (version{}) && l.seen.session != "" { // the Lease was deleted, but its holder may not know that yet
 		h.session = l.seen.session
 		h.length = l.seen.length
 	}
@@ -157,7 +157,7 @@ func (l *lease) awaitChange(ctx context.Context, wait time.Duration) {
 	var event struct{ Type string }
 	err := l.store.leases.api.Do(ctx, http.MethodGet, l.store.leases.path+"?"+query.Encode(), nil, &event)
 	if err != nil || event.Type == "ERROR" {
-		elector.Pause(ctx, pollEvery)
+		elector.Sleep(ctx, pollEvery)
 	}
 }
 
@@ -171,7 +171,7 @@ func (l *lease) Take(ctx context.Context, h elector.Holder) (session string, tak
 		return "", false, nil
 	}
 	session = rand.Text()
-	err = l.store.writeLease(ctx, holding{session: session, holder: h, version: replaces})
+	err = l.store.writeLease(ctx, leaseState{session: session, holder: h, version: replaces})
 	if errors.Is(err, errOutdated) {
 		return "", false, nil
 	}
@@ -183,17 +183,17 @@ func (l *lease) Announce(ctx context.Context, session string, h elector.Holder) 
 	if err := l.store.writeSecret(ctx, sessionSecret{session, h.Secret}); err != nil {
 		return err
 	}
-	return l.change(ctx, session, func(held *holding) { held.holder = h })
+	return l.update(ctx, session, func(held *leaseState) { held.holder = h })
 }
 
 // Renew implements elector.Lock.
 func (l *lease) Renew(ctx context.Context, session string) error {
-	return l.change(ctx, session, func(*holding) {})
+	return l.update(ctx, session, func(*leaseState) {})
 }
 
 // Free implements elector.Lock.
 func (l *lease) Free(ctx context.Context, session string, h elector.Holder) error {
-	err := l.change(ctx, session, func(held *holding) {
+	err := l.update(ctx, session, func(held *leaseState) {
 		held.session = ""
 		held.holder = h
 	})
@@ -202,14 +202,14 @@ func (l *lease) Free(ctx context.Context, session string, h elector.Holder) erro
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.seen.session == session { // or judge would keep it alive after a deletion
+	if l.seen.session == session { // otherwise observe would treat it as held after a deletion
 		l.seen.session = ""
 	}
 	return nil
 }
 
 // change renews the Lease with an edit, if the session holds it.
-func (l *lease) change(ctx context.Context, session string, edit func(*holding)) error {
+func (l *lease) update(ctx context.Context, session string, edit func(*leaseState)) error {
 	for {
 		held, err := l.store.readLease(ctx)
 		switch {

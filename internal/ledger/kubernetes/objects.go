@@ -13,7 +13,7 @@ import (
 )
 
 // maxCluster leaves room for the prefix and the suffixes in a name of 253 characters.
-const maxCluster = 200
+const maxClusterNameLength = 200
 
 var (
 	namespaceForm = regexp.MustCompile(`^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$`)
@@ -24,7 +24,9 @@ var (
 func ValidNamespace(name string) bool { return namespaceForm.MatchString(name) }
 
 // ValidCluster reports whether the name can be a part of an object's name.
-func ValidCluster(name string) bool { return len(name) <= maxCluster && clusterForm.MatchString(name) }
+func ValidCluster(name string) bool {
+	return len(name) <= maxClusterNameLength && clusterForm.MatchString(name)
+}
 
 const (
 	// labelCluster is a hash of the cluster's name, which may be too long for a label.

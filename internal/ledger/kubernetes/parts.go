@@ -16,11 +16,11 @@ import (
 )
 
 // maxPart is small, because the writer may have to wait for the budget that a compaction's part has used.
-const maxPart = 128 << 10
+const maxPartBytes = 128 << 10
 
 // writeParts stores a log, and returns the suffixes of the Secrets' names.
 func (s *Store) writeParts(ctx context.Context, number uint64, log []byte) (parts []string, err error) {
-	for content := range slices.Chunk(compress(log), maxPart) {
+	for content := range slices.Chunk(compress(log), maxPartBytes) {
 		part := fmt.Sprintf("%d-%.6x", number, sha256.Sum256(content))
 		o := s.secrets.object(part, version{})
 		o.Metadata.Labels[labelNumber] = strconv.FormatUint(number, 10)

@@ -70,7 +70,7 @@ func seize(ctx context.Context, s *Store) (session string, err error) {
 	for {
 		held, err := s.readLease(ctx)
 		if err == nil {
-			err = s.writeLease(ctx, holding{session: session, version: held.version})
+			err = s.writeLease(ctx, leaseState{session: session, version: held.version})
 		}
 		if !errors.Is(err, errOutdated) {
 			return session, err

@@ -17,7 +17,7 @@ import (
 )
 
 // maxTail is the size of the head's entries, before compression, from which they become a part.
-const maxTail = 64 << 10
+const maxTailBytes = 64 << 10
 
 // The cluster's etcd keeps each version of the head for minutes, so writes have a budget. A write costs one unit for
 // each unitBytes or part of them. While the writer waits, commands gather into larger entries.
@@ -48,12 +48,12 @@ type Store struct {
 	resumed    uint64
 	compaction *compaction
 	// swept is the floor below which this replica has deleted the parts.
-	swept uint64
+	deletedBelow uint64
 }
 
 var _ interface {
 	ledger.Store
-	ledger.Budgeted
+	ledger.RateLimited
 	ledger.Resumer
 	ledger.Verifier
 } = (*Store)(nil)
@@ -84,7 +84,7 @@ func (s *Store) Load(ctx context.Context, session string) (map[string][]byte, ui
 	}
 	s.resumed = s.head.Entry
 	records, err := s.readRecords(ctx, s.head.Parts, s.head.tail)
-	if errors.Is(err, ledger.ErrCorrupt) { // or a later leader has compacted meanwhile
+	if errors.Is(err, ledger.ErrCorrupt) { // a later leader may have deleted the parts in a compaction
 		err = cmp.Or(s.Verify(ctx), err)
 	}
 	return records, s.head.Number, err
@@ -142,7 +142,7 @@ func (s *Store) Append(ctx context.Context, session string, e ledger.Entry) erro
 	next.Number = e.Number
 	next.Entry = e.Number
 	next.tail = appendWrites(slices.Clip(next.tail), e.Writes)
-	if len(next.tail) > maxTail {
+	if len(next.tail) > maxTailBytes {
 		parts, err := s.writeParts(ctx, e.Number, next.tail)
 		if err != nil {
 			return err

@@ -27,7 +27,7 @@ import (
 )
 
 // onePart is a value that ends the tail.
-var onePart = bytes.Repeat([]byte{1}, maxTail)
+var onePart = bytes.Repeat([]byte{1}, maxTailBytes)
 
 func TestCompactionBoundsTheSecretsAndKeepsTheRecords(t *testing.T) {
 	t.Parallel()
@@ -39,7 +39,7 @@ func TestCompactionBoundsTheSecretsAndKeepsTheRecords(t *testing.T) {
 	w := lead(t, p.open())
 	_, err := w.writeParts(t.Context(), w.number, []byte("of a leader that was killed"))
 	require.NoError(t, err)
-	want := map[string][]byte{"large": make([]byte, 2*maxPart)}
+	want := map[string][]byte{"large": make([]byte, 2*maxPartBytes)}
 	_, _ = rand.Read(want["large"])
 	require.NoError(t, w.write(t.Context(), "large", want["large"]))
 	require.NoError(t, w.write(t.Context(), "deleted", onePart))

@@ -21,7 +21,7 @@ import (
 )
 
 // ErrUnfit means that a setting of the engine forbids its use.
-var ErrUnfit = errors.New("this server cannot be the store")
+var ErrUnsafeServer = errors.New("this server cannot be the store")
 
 // Options configures an engine and its Store. All are required.
 type Options struct {
@@ -31,19 +31,19 @@ type Options struct {
 	// Lease is how long a silent leader keeps the lock, in whole seconds.
 	Lease time.Duration
 	// Noting wraps the engine's dialer, so that the caller learns its own IP address.
-	Noting func(endpoint.Dialer) endpoint.Dialer
-	Logger *slog.Logger
+	WrapDialer func(endpoint.Dialer) endpoint.Dialer
+	Logger     *slog.Logger
 }
 
 // Engine is one cluster's part of a server. It is safe for concurrent use, but only the writer calls Commit and
 // Records. An absent value is "".
 type Engine interface {
 	// Look is a linearizable read.
-	Look(ctx context.Context) (Snapshot, error)
+	ReadState(ctx context.Context) (Snapshot, error)
 	// Take is as in elector.Lock.
 	Take(ctx context.Context, holder string) (session string, taken bool, err error)
 	// Hold renews the lock for one lease, counted from the call. It also replaces the holder, unless that is "".
-	Hold(ctx context.Context, session, holder string) (held bool, err error)
+	Renew(ctx context.Context, session, holder string) (held bool, err error)
 	// Free unlocks, if the session holds the lock.
 	Free(ctx context.Context, session string) error
 	// Commit also returns true if the head is c.Head already.
@@ -51,7 +51,7 @@ type Engine interface {
 	// Records may read in pages, because nothing writes meanwhile.
 	Records(ctx context.Context) (map[string][]byte, error)
 	// NoteMissed sets Snapshot.Missed. It needs no lock.
-	NoteMissed(ctx context.Context, missed string) error
+	SetMissed(ctx context.Context, missed string) error
 	Close()
 }
 

@@ -40,7 +40,7 @@ func inManual(t *testing.T, pattern string) string {
 func (p place) works() {
 	w, e := p.lead(), p.engine()
 	require.NoError(p.t, w.write(p.t.Context(), "a"))
-	held, err := e.Hold(p.t.Context(), w.session, "{}")
+	held, err := e.Renew(p.t.Context(), w.session, "{}")
 	require.NoError(p.t, err)
 	require.True(p.t, held)
 	require.NoError(p.t, e.Free(p.t.Context(), w.session))
@@ -52,10 +52,10 @@ func (p place) rotates(wrong, cause string) {
 	p.URL = wrong
 	p.NewestURL = func() string { return wrong }
 	e := p.engine()
-	_, err := e.Look(p.t.Context())
+	_, err := e.ReadState(p.t.Context())
 	require.ErrorContains(p.t, err, cause)
 	wrong = right
-	_, err = e.Look(p.t.Context())
+	_, err = e.ReadState(p.t.Context())
 	require.NoError(p.t, err)
 }
 
@@ -142,7 +142,7 @@ func TestRedis_SaysWhatItsSettingsRisk(t *testing.T) {
 	require.ErrorContains(t, w.Append(t.Context(), w.session, deletion), "OOM")
 	assert.Contains(t, p.fill().Warning(), "Raise the maxmemory")
 	send("CONFIG SET maxmemory 1gb maxmemory-policy allkeys-lru")
-	require.ErrorIs(t, p.open().Check(t.Context()), kv.ErrUnfit)
+	require.ErrorIs(t, p.open().Check(t.Context()), kv.ErrUnsafeServer)
 	require.NoError(t, w.Verify(t.Context()), "a replica that runs goes on")
 	assert.Contains(t, w.Caution(), "maxmemory-policy allkeys-lru")
 
@@ -192,7 +192,7 @@ func TestRedis_ConformsInACluster(t *testing.T) {
 func (p place) fill() (fill model.Fill) {
 	e := p.engine()
 	eventually(p.t, func() error {
-		seen, err := e.Look(p.t.Context())
+		seen, err := e.ReadState(p.t.Context())
 		fill = seen.Fill
 		if fill.Unknown {
 			return assert.AnError
@@ -214,14 +214,14 @@ func TestRedis_UnderVolatileLRUNoKeyCanBeEvictedAndALeaseStillEnds(t *testing.T)
 	assert.Contains(t, send("INFO keyspace"), "expires=1,", "a replica of c0572bf needs the expiry")
 
 	send("CONFIG SET maxmemory 1 maxmemory-policy noeviction")
-	held, err := p.engine().Hold(ctx, w.session, "")
+	held, err := p.engine().Renew(ctx, w.session, "")
 	require.NoError(t, err)
 	require.True(t, held, "a full Redis keeps its leader")
 
 	send("CONFIG SET maxmemory 1gb maxmemory-policy volatile-lru")
 	p.Lease = 2 * time.Second
 	renewed := time.Now()
-	held, err = p.engine().Hold(ctx, w.session, "")
+	held, err = p.engine().Renew(ctx, w.session, "")
 	require.NoError(t, err)
 	require.True(t, held)
 	assert.Contains(t, send("INFO keyspace"), "expires=0,")

@@ -25,7 +25,7 @@ type lock struct{ store *Store }
 
 // Read implements elector.Lock. It never waits for a change, because a standby is also a witness of the head.
 func (l lock) Read(ctx context.Context, _ uint64, _ time.Duration) (elector.LockState, error) {
-	v, err := l.store.look(ctx)
+	v, err := l.store.readAndCompare(ctx)
 	seen := elector.LockState{Session: v.Session, Renewal: v.Renewal}
 	_ = json.Unmarshal([]byte(v.Holder), &seen.Holder) // a free lock has none
 	return seen, err
@@ -43,7 +43,7 @@ func (l lock) Announce(ctx context.Context, session string, h elector.Holder) er
 
 // Renew implements elector.Lock. The lock may outlast a loss of entries, but the term must not.
 func (l lock) Renew(ctx context.Context, session string) error {
-	v, err := l.store.look(ctx)
+	v, err := l.store.readAndCompare(ctx)
 	if err != nil {
 		return err
 	}
@@ -54,7 +54,7 @@ func (l lock) Renew(ctx context.Context, session string) error {
 }
 
 func (l lock) hold(ctx context.Context, session, holder string) error {
-	held, err := l.store.engine.Hold(ctx, session, holder)
+	held, err := l.store.engine.Renew(ctx, session, holder)
 	if err == nil && !held {
 		return elector.ErrLost
 	}

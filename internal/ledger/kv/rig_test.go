@@ -37,7 +37,7 @@ func newPlace(t *testing.T, url string) place {
 	t.Helper()
 	return place{t: t, Options: kv.Options{
 		Access: endpoint.Access{URL: url}, Cluster: "a/{é} " + rand.Text(), Lease: 5 * time.Minute,
-		Noting: func(d endpoint.Dialer) endpoint.Dialer { return d }, Logger: slog.New(slog.DiscardHandler),
+		WrapDialer: func(d endpoint.Dialer) endpoint.Dialer { return d }, Logger: slog.New(slog.DiscardHandler),
 	}}
 }
 
@@ -66,7 +66,7 @@ func (p place) settle() {
 		return
 	}
 	for p.Lease = 50 * time.Millisecond; ; p.Lease *= 2 {
-		s, err := p.engine().Look(p.t.Context())
+		s, err := p.engine().ReadState(p.t.Context())
 		if err == nil && s.Session != "unknown" {
 			return
 		}
@@ -80,7 +80,7 @@ func (p place) term() (session string) {
 	p.settle()
 	e := p.engine()
 	eventually(p.t, func() error {
-		seen, err := e.Look(p.t.Context())
+		seen, err := e.ReadState(p.t.Context())
 		if err == nil && seen.Session != "" {
 			err = e.Free(p.t.Context(), seen.Session)
 		}

@@ -12,7 +12,7 @@ import (
 
 // Store is one replica's access to the ledger and the lock.
 type Store struct {
-	witness
+	observations
 
 	engine Engine
 	opts   Options
@@ -25,8 +25,8 @@ var _ interface {
 	ledger.Resumer
 	ledger.Sizer
 	ledger.Verifier
-	ledger.Witness
-	ledger.Cautious
+	ledger.RollbackReporter
+	ledger.Inspector
 } = (*Store)(nil)
 
 // New sends no request.
@@ -34,7 +34,7 @@ func New(e Engine, o Options) *Store { return &Store{engine: e, opts: o} }
 
 // Check returns ErrUnfit if the engine says so now. Any other trouble may pass, and stops no start.
 func (s *Store) Check(ctx context.Context) error {
-	if _, err := s.look(ctx); errors.Is(err, ErrUnfit) {
+	if _, err := s.readAndCompare(ctx); errors.Is(err, ErrUnsafeServer) {
 		return err
 	}
 	return nil
@@ -73,14 +73,14 @@ func (s *Store) Load(ctx context.Context, session string) (map[string][]byte, ui
 	if err != nil {
 		return nil, 0, err
 	}
-	return records, s.last.Number, s.Verify(ctx) // so all pages are of one history
+	return records, s.last.Number, s.Verify(ctx) // proves that the store did not change between the pages
 }
 
 // fence writes a head with a number above all that were given out.
 func (s *Store) fence(ctx context.Context, session string) error {
 	// It needs a second try if the last leader's last entry comes in between.
 	for range 2 {
-		v, err := s.look(ctx)
+		v, err := s.readAndCompare(ctx)
 		if err != nil {
 			return err
 		}
@@ -124,7 +124,7 @@ func (s *Store) Append(ctx context.Context, session string, e ledger.Entry) erro
 		return ledger.ErrDeposed
 	}
 	s.last = s.next
-	s.see(s.last)
+	s.observeHead(s.last)
 	return nil
 }
 
@@ -138,7 +138,7 @@ func (s *Store) EntrySize() (usual ledger.EntrySize) {
 
 // Verify implements ledger.Verifier.
 func (s *Store) Verify(ctx context.Context) error {
-	v, err := s.look(ctx)
+	v, err := s.readAndCompare(ctx)
 	if err == nil && v.head.Hash != s.last.Hash {
 		return fmt.Errorf("%w: the store was restored or changed", ledger.ErrDeposed)
 	}

@@ -92,12 +92,12 @@ func loadsPagesOverTLS(t *testing.T, server engine.Store) {
 	t.Helper()
 	address, cert, key := server.TLS()
 	p := newPlace(t, strings.Replace(server.URLAt(address), "://", "s://", 1))
-	_, err := p.engine().Look(t.Context())
+	_, err := p.engine().ReadState(t.Context())
 	require.ErrorContains(t, err, "unknown authority")
 	plain := newPlace(t, server.URLAt(address))
 	scheme, _, _ := strings.Cut(p.URL, "://")
 	assert.EventuallyWithT(t, func(c *assert.CollectT) { // the error depends on when the server closes
-		_, err := plain.engine().Look(t.Context())
+		_, err := plain.engine().ReadState(t.Context())
 		assert.ErrorContains(c, err, scheme+"://")
 	}, time.Minute, 10*time.Millisecond)
 	p.TLS = endpoint.TLSFiles{CAFile: cert, CertFile: cert, KeyFile: key}
@@ -161,7 +161,7 @@ func outlivesASilentHolder(t *testing.T, server engine.Store) {
 		return nil
 	})
 	assert.GreaterOrEqual(t, time.Since(began), p.Lease)
-	held, err := standby.Hold(t.Context(), silent, "")
+	held, err := standby.Renew(t.Context(), silent, "")
 	require.NoError(t, err)
 	assert.False(t, held)
 }

@@ -34,10 +34,10 @@ type Options struct {
 
 // trust returns how long a leader keeps leading after a renewal. It stops a fifth of the lease before a follower may
 // take over.
-func (o Options) trust() time.Duration { return o.Lease * 4 / 5 }
+func (o Options) leaderValidity() time.Duration { return o.Lease * 4 / 5 }
 
 // statementLimit bounds one statement.
-func (o Options) statementLimit() time.Duration { return max(statementTimeout, o.trust()) }
+func (o Options) statementLimit() time.Duration { return max(statementTimeout, o.leaderValidity()) }
 
 // maxConnections are the writer's, the elector's, and one for a release.
 const maxConnections = 3
@@ -62,7 +62,7 @@ type Database struct {
 	// lastHost is the host and port of the newest connection.
 	lastHost atomic.Pointer[string]
 	// known is whether this process has read its rows.
-	known atomic.Bool
+	rowsFound atomic.Bool
 
 	ledger.RollbackDetector
 	// head is the hash that this writer stored last.
@@ -107,8 +107,12 @@ func (d *Database) Close() error {
 // LocalIP is the address from which this replica last connected; nil if it has not, or uses a Unix socket.
 func (d *Database) LocalIP() net.IP { return cmp.Or(d.local.Load(), &net.TCPAddr{}).IP }
 
-// use runs requests on one connection, and adds an explanation to their error.
-func (d *Database) use(ctx context.Context, limit time.Duration, run func(context.Context, *pgx.Conn) error) error {
+// withConn runs requests on one connection, and adds an explanation to their error.
+func (d *Database) withConn(
+	ctx context.Context,
+	limit time.Duration,
+	run func(context.Context, *pgx.Conn) error,
+) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, limit, fmt.Errorf("%w within %v", errNoAnswer, limit))
 	defer cancel()
 	conn, err := d.pool.Acquire(ctx)
@@ -116,7 +120,7 @@ func (d *Database) use(ctx context.Context, limit time.Duration, run func(contex
 		err = run(ctx, conn.Conn())
 		if conn.Conn().IsClosed() {
 			conn.Hijack()  // or it keeps its place in the pool while pgx tries to cancel its statement
-			d.pool.Reset() // the others lead to the same server
+			d.pool.Reset() // the pool's other connections go to the same server
 		}
 		conn.Release()
 	}
@@ -125,24 +129,24 @@ func (d *Database) use(ctx context.Context, limit time.Duration, run func(contex
 		return err
 	case ctx.Err() != nil:
 		err = context.Cause(ctx)
-	case code(err) == readOnly: // it has become a standby, and the name may lead elsewhere by now
+	case sqlState(err) == readOnly:
 		d.pool.Reset()
-	case code(err) == noFunction, code(err) == noFeature:
+	case sqlState(err) == noFunction, sqlState(err) == noFeature:
 		err = fmt.Errorf("%w; the store needs PostgreSQL itself, and not a similar server such as CockroachDB", err)
-	case code(err) == denied:
+	case sqlState(err) == denied:
 		err = fmt.Errorf("%w; an administrator has to run what `coordsvc store schema` prints", err)
-	case isAboutContent(code(err)):
+	case isDataError(sqlState(err)):
 		return fmt.Errorf("%w: PostgreSQL: %w", ledger.ErrRefused, err)
 	}
 	return fmt.Errorf("%w: PostgreSQL: %w", ledger.ErrUnavailable, err)
 }
 
-func isAboutContent(code string) bool {
+func isDataError(code string) bool {
 	const dataException, constraintViolation, limitExceeded = "22", "23", "54"
 	return len(code) > 2 && slices.Contains([]string{dataException, constraintViolation, limitExceeded}, code[:2])
 }
 
-func code(err error) string {
+func sqlState(err error) string {
 	if refusal, is := errors.AsType[*pgconn.PgError](err); is {
 		return refusal.Code
 	}
@@ -163,7 +167,7 @@ func (d *Database) send(
 		var batch pgx.Batch
 		batch.Queue(readCommitted)
 		read(batch.Queue(d.names.Replace(sql), args...))
-		return d.use(ctx, limit, func(ctx context.Context, c *pgx.Conn) error {
+		return d.withConn(ctx, limit, func(ctx context.Context, c *pgx.Conn) error {
 			return c.SendBatch(ctx, &batch).Close()
 		})
 	})
@@ -172,7 +176,7 @@ func (d *Database) send(
 // isBusy reports whether a running server has refused or undone a statement because of its other clients.
 func isBusy(err error) bool {
 	const tooManyConnections, lockTimeout, deadlock = "53300", "55P03", "40P01"
-	return slices.Contains([]string{tooManyConnections, lockTimeout, deadlock}, code(err)) ||
+	return slices.Contains([]string{tooManyConnections, lockTimeout, deadlock}, sqlState(err)) ||
 		strings.Contains(err.Error(), "no more connections allowed") // PgBouncer has no code for it
 }
 

@@ -78,7 +78,7 @@ func TestLoadStaysAboveLostEntriesThoughItsClockIsBehind(t *testing.T) {
 	t.Parallel()
 	w := lead(t, newPlace(t, direct(shared(t))).open())
 	const tomorrow = 24 * 3600 * 10_000
-	w.Saw(w.number + tomorrow)
+	w.Observe(w.number + tomorrow)
 	for range 2 { // a term that writes nothing leaves the report to the next
 		assert.Greater(t, lead(t, w.Database).number, w.number+tomorrow)
 		assert.Equal(t, &ledger.Rollback{Lost: w.number + tomorrow}, w.TakeRollback())

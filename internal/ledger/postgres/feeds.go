@@ -52,7 +52,7 @@ func (d *Database) refuseFeeds(ctx context.Context) error {
 
 // warnOfFeeds is for tables that exist already. A refusal would protect nothing, and stop all coordination.
 func (d *Database) warnOfFeeds(ctx context.Context) {
-	if feeds, _ := d.feeds(ctx); feeds != "" { // the load reports an outage
+	if feeds, _ := d.feeds(ctx); feeds != "" { // errors are ignored here, because Load reports an outage
 		d.opts.Logger.Warn("a change feed receives the store's tables and their secrets; "+
 			"move the store to a database of its own", "feeds", feeds)
 	}

@@ -55,7 +55,7 @@ func TestCreateMakesNoTablesThatAChangeFeedWouldReceive(t *testing.T) {
 			d.opts.Logger = slog.New(slog.NewTextHandler(&log, nil))
 			if c.named != "" {
 				eventually(t, func() error { // a busy machine may time out first
-					if _, err := d.find(t.Context()); err != nil && !strings.Contains(err.Error(), c.named) {
+					if _, err := d.readOrCreate(t.Context()); err != nil && !strings.Contains(err.Error(), c.named) {
 						return err
 					}
 					return nil

@@ -16,7 +16,7 @@ func (d *Database) Elector(o elector.Options) *elector.Elector {
 	o.Lock = &lease{db: d, length: d.opts.Lease}
 	o.Kind = "postgres"
 	o.RenewEvery = d.opts.Lease / 8
-	o.TrustWindow = d.opts.trust()
+	o.TrustWindow = d.opts.leaderValidity()
 	o.Abstain = elector.DefaultAbstain
 	return elector.New(o)
 }
@@ -42,7 +42,7 @@ type lease struct {
 // Read implements elector.Lock. It never waits: LISTEN would need a connection of its own, and fails behind a pooler.
 func (l *lease) Read(ctx context.Context, _ uint64, _ time.Duration) (elector.LockState, error) {
 	asked := elector.Elapsed()
-	r, err := l.db.look(ctx)
+	r, err := l.db.readAndCompare(ctx)
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if err != nil {
@@ -87,7 +87,7 @@ func (l *lease) Announce(ctx context.Context, session string, h elector.Holder) 
 
 // Renew implements elector.Lock. It also reads the rows, where a follower may have recorded a rollback.
 func (l *lease) Renew(ctx context.Context, session string) error {
-	if _, err := l.db.look(ctx); err != nil {
+	if _, err := l.db.readAndCompare(ctx); err != nil {
 		return err
 	}
 	return l.renew(ctx, session, nil)

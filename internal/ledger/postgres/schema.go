@@ -76,7 +76,7 @@ func (d *Database) create(ctx context.Context) error {
 	}
 	// Without the lock, IF NOT EXISTS fails on the catalogue's unique index when replicas start together.
 	script := "SELECT pg_advisory_xact_lock(hashtext('coordsvc schema'));\n" + d.names.Replace(statements)
-	err := d.use(ctx, d.opts.statementLimit(), func(ctx context.Context, c *pgx.Conn) error {
+	err := d.withConn(ctx, d.opts.statementLimit(), func(ctx context.Context, c *pgx.Conn) error {
 		_, err := c.Exec(ctx, script)
 		return err
 	})
@@ -87,7 +87,7 @@ func (d *Database) create(ctx context.Context) error {
 }
 
 // enrol inserts this cluster's rows.
-func (d *Database) enrol(ctx context.Context) error {
+func (d *Database) insertClusterRows(ctx context.Context) error {
 	_, err := d.exec(ctx, `WITH lease AS (INSERT INTO {leases} (cluster) VALUES ($1) ON CONFLICT (cluster) DO NOTHING)
 		INSERT INTO {heads} (cluster) VALUES ($1) ON CONFLICT (cluster) DO NOTHING`, d.opts.Cluster)
 	return err

@@ -16,7 +16,7 @@ var _ interface {
 	ledger.Resumer
 	ledger.Sizer
 	ledger.Verifier
-	ledger.Witness
+	ledger.RollbackReporter
 } = (*Database)(nil)
 
 // Load implements ledger.Store. It reads in pages, so neither a statement_timeout nor vacuum meets a long transaction.
@@ -29,11 +29,11 @@ func (d *Database) Load(ctx context.Context, session string) (map[string][]byte,
 	records := map[string][]byte{}
 	after := ""
 	for more := true; more; {
-		if after, more, err = d.page(ctx, after, records); err != nil {
+		if after, more, err = d.readPage(ctx, after, records); err != nil {
 			return nil, 0, err
 		}
 	}
-	return records, number, d.Verify(ctx) // so all pages are of one history
+	return records, number, d.Verify(ctx) // proves that the store did not change between the pages
 }
 
 // Resumed implements ledger.Resumer.
@@ -42,14 +42,14 @@ func (d *Database) Resumed() uint64 { return d.resumed }
 // fence writes the term into the head, with a number above all that were given out.
 func (d *Database) fence(ctx context.Context, session string) (number uint64, err error) {
 	for {
-		r, err := d.look(ctx)
+		r, err := d.readAndCompare(ctx)
 		switch {
 		case err != nil:
 			return 0, err
 		case session == "" || r.leaseTerm != session:
 			return 0, ledger.ErrDeposed
 		}
-		number = ledger.NextNumber(max(r.number, r.witnessed), time.Now())
+		number = ledger.NextNumber(max(r.number, r.missed), time.Now())
 		d.head = ledger.Entry{Number: number}.Hash(session)
 		d.resumed = r.entry
 		d.BeginLoad(number)
@@ -68,7 +68,7 @@ const pageSize = 2000
 
 // page adds the records after a key. With cluster = $1 in the inner query, a table without statistics is sorted again
 // for every page.
-func (d *Database) page(
+func (d *Database) readPage(
 	ctx context.Context, after string, records map[string][]byte,
 ) (last string, more bool, err error) {
 	before := len(records)
@@ -125,7 +125,7 @@ func (d *Database) Append(ctx context.Context, session string, e ledger.Entry) e
 	done := false
 	err := d.query(ctx, appendEntry, []any{d.opts.Cluster, session, e.Number, hash, keys, values, deleted}, &done, nil)
 	switch {
-	case code(err) == noTable:
+	case sqlState(err) == noTable:
 		return fmt.Errorf("%w: its tables were dropped", ledger.ErrDeposed)
 	case errors.Is(err, errNoAnswer):
 		return fmt.Errorf("%w; if synchronous_standby_names is set, check that the standby runs", err)
@@ -135,7 +135,7 @@ func (d *Database) Append(ctx context.Context, session string, e ledger.Entry) e
 		return ledger.ErrDeposed
 	}
 	d.head = hash
-	d.Saw(e.Number)
+	d.Observe(e.Number)
 	return nil
 }
 
@@ -144,7 +144,7 @@ func (*Database) EntrySize() ledger.EntrySize { return ledger.LargeEntries }
 
 // Verify implements ledger.Verifier.
 func (d *Database) Verify(ctx context.Context) error {
-	r, err := d.look(ctx)
+	r, err := d.readAndCompare(ctx)
 	if err == nil && r.hash != d.head {
 		return fmt.Errorf("%w: the store was restored or changed", ledger.ErrDeposed)
 	}

@@ -66,7 +66,7 @@ func (p *place) as(role string) *place {
 // life uses every statement.
 func life(t *testing.T, d *Database) error {
 	t.Helper()
-	if _, err := d.look(t.Context()); err != nil {
+	if _, err := d.readAndCompare(t.Context()); err != nil {
 		return err
 	}
 	l := &lease{db: d}
@@ -111,7 +111,7 @@ func TestCreateNeedsOnlyASchemaOfItsOwnAndReplicasMayStartTogether(t *testing.T)
 	for range 6 {
 		d := p.open()
 		starting.Go(func() {
-			_, err := d.look(t.Context())
+			_, err := d.readAndCompare(t.Context())
 			assert.NoError(t, err)
 		})
 	}
@@ -210,7 +210,7 @@ func TestARunningReplicaWaitsForTheEndOfARestore(t *testing.T) {
 		"ALTER TABLE {heads} ADD PRIMARY KEY (cluster); ALTER TABLE {leases} ADD PRIMARY KEY (cluster)",
 	} {
 		run(step)
-		_, err := w.look(t.Context())
+		_, err := w.readAndCompare(t.Context())
 		require.ErrorIs(t, err, errGone, step)
 	}
 	run("ALTER TABLE {records} ADD PRIMARY KEY (cluster, key)")

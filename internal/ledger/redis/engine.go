@@ -22,7 +22,7 @@ import (
 var source string
 
 type engine struct {
-	*kv.Link[*primary]
+	*kv.Connection[*primary]
 
 	opts   kv.Options
 	server *redisdial.Server
@@ -30,8 +30,8 @@ type engine struct {
 	// These are the keys.
 	records, lock, notes, waiting string
 	// accepted is true once connect has found a server that cannot evict the records.
-	accepted  bool
-	headcount headcount
+	accepted       bool
+	replicaCounter replicaCounter
 	// waitForDisk is false if the URL says so.
 	waitForDisk          bool
 	lockTimer, waitTimer elector.LeaseTimer
@@ -43,15 +43,15 @@ func New(o kv.Options) (kv.Engine, error) {
 	if err != nil {
 		return nil, err
 	}
-	server.Dialer = o.Noting(server.Dialer)
+	server.Dialer = o.WrapDialer(server.Dialer)
 	root := "coordsvc:{" + url.PathEscape(o.Cluster) + "}:"
 	e := &engine{
 		opts: o, server: server, script: redis.NewScript(source),
 		records: root + "records", lock: root + "lock", notes: root + "notes", waiting: root + "waiting",
 	}
-	e.Link = kv.NewLink("Redis", &o, e.connect)
+	e.Connection = kv.NewConnection("Redis", &o, e.connect)
 	e.IsBusy = func(err error) bool { return redisdial.IsBusy(err) || redis.IsTryAgainError(err) }
-	e.waitForDisk, err = server.URL.Switch(redisdial.WaitForDisk, true)
+	e.waitForDisk, err = server.URL.BoolParam(redisdial.WaitForDisk, true)
 	return e, err
 }
 
@@ -82,7 +82,7 @@ func (e *engine) Commit(ctx context.Context, c kv.Commit) (done bool, err error)
 	args := slices.Concat([]any{c.Session, c.After, c.Head, len(deleted)}, deleted, written)
 	var earlier error
 	err = e.Do(ctx, func(ctx context.Context, p *primary) error {
-		settings, err := p.survey(ctx)
+		settings, err := p.currentSettings(ctx)
 		if err != nil {
 			return err
 		}
@@ -90,12 +90,12 @@ func (e *engine) Commit(ctx context.Context, c kv.Commit) (done bool, err error)
 		defer conn.Close() //nolint:errcheck // it only returns to the pool
 		done, err = e.run(ctx, conn, call{action: "commit"}, args...).Bool()
 		if done {
-			err = settings.await(ctx, conn)
+			err = settings.awaitDurable(ctx, conn)
 		}
 		earlier = errors.Join(earlier, err)
 		return err
 	})
-	if err == nil && !done && earlier != nil { // a closed connection counts as busy, but may have written
+	if err == nil && !done && earlier != nil { // a closed connection is retried, but its write may have succeeded
 		return false, fmt.Errorf("%w: Redis: %w", ledger.ErrUnavailable, earlier)
 	}
 	return done, err
@@ -103,13 +103,13 @@ func (e *engine) Commit(ctx context.Context, c kv.Commit) (done bool, err error)
 
 // Records implements kv.Engine. HSCAN keeps Redis free for its other users, but its cursor fits only one server.
 func (e *engine) Records(ctx context.Context) (records map[string][]byte, err error) {
-	err = e.Page(ctx, func(ctx context.Context, p *primary) error {
+	err = e.DoPage(ctx, func(ctx context.Context, p *primary) error {
 		const pageSize = 2000
 		conn := p.client.Conn()
 		defer conn.Close() //nolint:errcheck // it only returns to the pool
 		records = map[string][]byte{}
 		for cursor, more := uint64(0), true; more; more = cursor != 0 {
-			page, next, err := conn.HScan(ctx, e.records, cursor, "?*", pageSize).Result() // all but the head
+			page, next, err := conn.HScan(ctx, e.records, cursor, "?*", pageSize).Result()
 			if err != nil {
 				return err
 			}
@@ -124,7 +124,7 @@ func (e *engine) Records(ctx context.Context) (records map[string][]byte, err er
 }
 
 // NoteMissed implements kv.Engine.
-func (e *engine) NoteMissed(ctx context.Context, missed string) error {
+func (e *engine) SetMissed(ctx context.Context, missed string) error {
 	return e.Do(ctx, func(ctx context.Context, p *primary) error {
 		return p.client.HSet(ctx, e.notes, "missed", missed).Err()
 	})

@@ -20,8 +20,8 @@ import (
 // version c0572bf runs only there, and would otherwise wait for ever after a newer leader's crash.
 
 // onLock reads INFO on the script's own connection, so both reach one process. Redis Cloud forbids it in a script.
-func (e *engine) onLock(ctx context.Context, p *primary, action string, args ...any) (*redis.Cmd, error) {
-	settings, err := p.survey(ctx)
+func (e *engine) runLockScript(ctx context.Context, p *primary, action string, args ...any) (*redis.Cmd, error) {
+	settings, err := p.currentSettings(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -43,9 +43,9 @@ func (e *engine) onLock(ctx context.Context, p *primary, action string, args ...
 type stamps struct{ lock, wait string }
 
 // look deletes the keys that still have the stale stamps. It returns the stamps that are stale now.
-func (e *engine) look(ctx context.Context, p *primary, stale stamps) (kv.Snapshot, stamps, error) {
+func (e *engine) readAndExpire(ctx context.Context, p *primary, stale stamps) (kv.Snapshot, stamps, error) {
 	asked := elector.Elapsed()
-	response, err := e.onLock(ctx, p, "look", stale.lock, stale.wait)
+	response, err := e.runLockScript(ctx, p, "look", stale.lock, stale.wait)
 	if err != nil {
 		return kv.Snapshot{}, stamps{}, err
 	}
@@ -69,11 +69,11 @@ func (e *engine) look(ctx context.Context, p *primary, stale stamps) (kv.Snapsho
 }
 
 // Look implements kv.Engine.
-func (e *engine) Look(ctx context.Context) (s kv.Snapshot, err error) {
+func (e *engine) ReadState(ctx context.Context) (s kv.Snapshot, err error) {
 	err = e.Do(ctx, func(ctx context.Context, p *primary) (err error) {
 		var stale stamps
-		if s, stale, err = e.look(ctx, p, stamps{}); stale != (stamps{}) {
-			s, _, err = e.look(ctx, p, stale)
+		if s, stale, err = e.readAndExpire(ctx, p, stamps{}); stale != (stamps{}) {
+			s, _, err = e.readAndExpire(ctx, p, stale)
 		}
 		return err
 	})
@@ -82,7 +82,7 @@ func (e *engine) Look(ctx context.Context) (s kv.Snapshot, err error) {
 
 func (e *engine) changeLock(ctx context.Context, action, session, holder string) (done bool, err error) {
 	err = e.Do(ctx, func(ctx context.Context, p *primary) error {
-		response, err := e.onLock(ctx, p, action, session, holder)
+		response, err := e.runLockScript(ctx, p, action, session, holder)
 		if err == nil {
 			done, err = response.Bool()
 		}
@@ -94,14 +94,14 @@ func (e *engine) changeLock(ctx context.Context, action, session, holder string)
 // Take implements kv.Engine. It looks first, because only that ends a lease.
 func (e *engine) Take(ctx context.Context, holder string) (session string, taken bool, err error) {
 	session = rand.Text()
-	if _, err = e.Look(ctx); err == nil {
+	if _, err = e.ReadState(ctx); err == nil {
 		taken, err = e.changeLock(ctx, "take", session, holder)
 	}
 	return session, taken, err
 }
 
 // Hold implements kv.Engine.
-func (e *engine) Hold(ctx context.Context, session, holder string) (bool, error) {
+func (e *engine) Renew(ctx context.Context, session, holder string) (bool, error) {
 	return e.changeLock(ctx, "hold", session, holder)
 }
 

@@ -24,9 +24,9 @@ type primary struct {
 	cluster   *redis.ClusterClient
 	sentinels *redisdial.Sentinels
 
-	waitForDisk bool
-	headcount   *headcount
-	settings    atomic.Pointer[settings]
+	waitForDisk    bool
+	replicaCounter *replicaCounter
+	settings       atomic.Pointer[settings]
 }
 
 // Close implements io.Closer.
@@ -41,8 +41,8 @@ func (p *primary) Close() error {
 }
 
 // find returns a primary that must be closed, even with an error.
-func (e *engine) find(ctx context.Context) (p *primary, err error) {
-	p = &primary{sentinels: e.server.Sentinels(), headcount: &e.headcount, waitForDisk: e.waitForDisk}
+func (e *engine) findPrimary(ctx context.Context) (p *primary, err error) {
+	p = &primary{sentinels: e.server.Sentinels(), replicaCounter: &e.replicaCounter, waitForDisk: e.waitForDisk}
 	if p.sentinels != nil {
 		address, err := p.sentinels.Master(ctx)
 		p.client = e.server.Node(address, connections)
@@ -72,13 +72,13 @@ func (p *primary) isReplaced(ctx context.Context) bool {
 
 // connect refuses a server that may evict any key, until one has passed. A later refusal would stop all coordination.
 func (e *engine) connect(ctx context.Context, _ int) (p *primary, err error) {
-	p, err = e.find(ctx)
+	p, err = e.findPrimary(ctx)
 	var s *settings
 	if err == nil {
-		s, err = p.survey(ctx)
+		s, err = p.currentSettings(ctx)
 	}
 	if err == nil && s.eviction != "" && !e.accepted {
-		err = fmt.Errorf("%w: %s", kv.ErrUnfit, s.eviction)
+		err = fmt.Errorf("%w: %s", kv.ErrUnsafeServer, s.eviction)
 	}
 	if err != nil {
 		return nil, errors.Join(e.server.Explain(err), p.Close())
@@ -88,7 +88,7 @@ func (e *engine) connect(ctx context.Context, _ int) (p *primary, err error) {
 }
 
 // survey returns settings that are at most half a second old.
-func (p *primary) survey(ctx context.Context) (*settings, error) {
+func (p *primary) currentSettings(ctx context.Context) (*settings, error) {
 	known := p.settings.Load()
 	if known != nil && time.Since(known.readAt) < time.Second/2 {
 		return known, nil
@@ -102,7 +102,7 @@ func (p *primary) survey(ctx context.Context) (*settings, error) {
 	}
 	s := readSettings(info)
 	s.usesWaitAOF = s.usesWaitAOF && p.waitForDisk
-	s.replicas = p.headcount.expected(s)
+	s.replicas = p.replicaCounter.expected(s)
 	if refusedBefore := known != nil && known.fsync == ""; s.fsync == "" && !refusedBefore {
 		config, err := p.client.ConfigGet(ctx, "appendfsync").Result()
 		if _, refused := errors.AsType[redis.Error](err); err != nil && !refused { // managed services forbid CONFIG

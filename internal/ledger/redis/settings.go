@@ -110,8 +110,8 @@ func (s *settings) caution() string {
 }
 
 // await returns when a connection's writes are as safe as the server can make them.
-func (s *settings) await(ctx context.Context, conn *redis.Conn) error {
-	limit := func() int64 { // in ms; it ends first, so that the error has the cause
+func (s *settings) awaitDurable(ctx context.Context, conn *redis.Conn) error {
+	limit := func() int64 { // in ms; it expires before ctx, so that the error names the cause
 		deadline, _ := ctx.Deadline()
 		return max(min(time.Until(deadline), 3*time.Second).Milliseconds()*9/10, 1)
 	}
@@ -130,19 +130,20 @@ func (s *settings) await(ctx context.Context, conn *redis.Conn) error {
 
 // missedFor is how long writes wait for a replica that has left. It may just have been promoted, which Sentinel needs a
 // second or two to announce.
-const missedFor = 3 * time.Second
+const replicaGrace = 3 * time.Second
 
 // headcount remembers a server's replicas across its connections.
-type headcount struct {
+type replicaCounter struct {
 	mu   sync.Mutex
 	full settings
 }
 
 // expected returns how many replicas must confirm a change.
-func (h *headcount) expected(now *settings) int {
+func (h *replicaCounter) expected(now *settings) int {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if now.process != h.full.process || now.replicas >= h.full.replicas || now.readAt.Sub(h.full.readAt) > missedFor {
+	if now.process != h.full.process || now.replicas >= h.full.replicas ||
+		now.readAt.Sub(h.full.readAt) > replicaGrace {
 		h.full = *now
 	}
 	return h.full.replicas

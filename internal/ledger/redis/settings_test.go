@@ -11,12 +11,12 @@ import (
 
 func TestExpected_WaitsAWhileForAReplicaThatHasLeft(t *testing.T) {
 	t.Parallel()
-	var h headcount
+	var h replicaCounter
 	for _, step := range []struct {
 		process        string
 		at             time.Duration
 		replicas, want int
-	}{{"a", 0, 2, 2}, {"a", missedFor, 1, 2}, {"a", missedFor + 1, 1, 1}, {"promoted", missedFor + 2, 0, 0}} {
+	}{{"a", 0, 2, 2}, {"a", replicaGrace, 1, 2}, {"a", replicaGrace + 1, 1, 1}, {"promoted", replicaGrace + 2, 0, 0}} {
 		now := &settings{process: step.process, readAt: time.Unix(0, 0).Add(step.at), replicas: step.replicas}
 		assert.Equal(t, step.want, h.expected(now), step)
 	}

@@ -29,7 +29,7 @@ import (
 const anyVersion = -1
 
 type engine struct {
-	*kv.Link[*client]
+	*kv.Connection[*client]
 
 	opts    kv.Options
 	url     *endpoint.URL
@@ -59,11 +59,11 @@ func New(o kv.Options) (kv.Engine, error) {
 		opts: o, url: u, servers: u.Addresses("2181"),
 		root: root, lock: root + "/lock", head: root + "/head", missed: root + "/missed",
 	}
-	e.Link = kv.NewLink("ZooKeeper", &o, e.connect)
+	e.Connection = kv.NewConnection("ZooKeeper", &o, e.connect)
 	e.IsBusy = func(err error) bool { return strings.HasSuffix(err.Error(), ": -127") } // THROTTLEDOP
 	e.dial, err = o.TLS.Dialer(u.Scheme == "zks")
-	purges, wrong := u.Switch("purged", false)
-	if !purges { // no client can read that setting
+	purges, wrong := u.BoolParam("purged", false)
+	if !purges { // the server's setting cannot be read by a client
 		e.caution = "By default, ZooKeeper's log grows until the disk is full. Set autopurge.purgeInterval, and then " +
 			"add purged=true to the store's URL."
 	}
@@ -86,7 +86,7 @@ func (c *client) Close() error {
 }
 
 func (e *engine) connect(ctx context.Context, attempt int) (*client, error) {
-	socket, err := e.opts.Noting(e.dial)(ctx, "tcp", e.servers[attempt%len(e.servers)])
+	socket, err := e.opts.WrapDialer(e.dial)(ctx, "tcp", e.servers[attempt%len(e.servers)])
 	if err != nil {
 		return nil, err
 	}
@@ -109,7 +109,7 @@ func (e *engine) connect(ctx context.Context, attempt int) (*client, error) {
 		}
 	}()
 	c := &client{conn, socket}
-	if err := bounded(e.loginAndCreateNodes)(ctx, c); err != nil {
+	if err := withContext(e.loginAndCreateNodes)(ctx, c); err != nil {
 		_ = c.Close()
 		return nil, err
 	}
@@ -117,7 +117,7 @@ func (e *engine) connect(ctx context.Context, attempt int) (*client, error) {
 }
 
 // bounded makes calls of the library end with their context.
-func bounded(call func(*client) error) func(context.Context, *client) error {
+func withContext(call func(*client) error) func(context.Context, *client) error {
 	return func(ctx context.Context, c *client) error {
 		// A caller that merely has no more time must not break the connection for the others.
 		const grace = 500 * time.Millisecond
@@ -130,11 +130,11 @@ func bounded(call func(*client) error) func(context.Context, *client) error {
 				_ = c.Close()
 			}
 		})()
-		return explain(call(c))
+		return explainError(call(c))
 	}
 }
 
-func explain(err error) error {
+func explainError(err error) error {
 	switch {
 	case errors.Is(err, zk.ErrNoAuth):
 		return fmt.Errorf("%w; the nodes' ACL lacks the URL's user and password", err)
@@ -156,7 +156,7 @@ func (e *engine) loginAndCreateNodes(c *client) error {
 	if exists, _, err := c.Exists(e.head); exists || err != nil {
 		return err
 	}
-	if err := c.ensure(e.root, acl); err != nil {
+	if err := c.ensureNode(e.root, acl); err != nil {
 		return err
 	}
 	acl, _, err := c.GetACL(e.root)
@@ -172,11 +172,11 @@ func (e *engine) loginAndCreateNodes(c *client) error {
 }
 
 // ensure creates a node. Its missing parents are open to other clusters.
-func (c *client) ensure(node string, acl []zk.ACL) error {
+func (c *client) ensureNode(node string, acl []zk.ACL) error {
 	if exists, _, err := c.Exists(node); exists || err != nil {
 		return err
 	}
-	if err := c.ensure(path.Dir(node), zk.WorldACL(zk.PermAll)); err != nil {
+	if err := c.ensureNode(path.Dir(node), zk.WorldACL(zk.PermAll)); err != nil {
 		return err
 	}
 	_, err := c.commit(&zk.CreateRequest{Path: node, Acl: acl})
@@ -193,7 +193,7 @@ func (c *client) commit(operations ...any) (done bool, err error) {
 }
 
 // current reads a node after the server has caught up with its leader.
-func (c *client) current(node string) ([]byte, *zk.Stat, error) {
+func (c *client) syncAndGet(node string) ([]byte, *zk.Stat, error) {
 	if _, err := c.Sync(node); err != nil {
 		return nil, nil, err
 	}

@@ -15,7 +15,7 @@ import (
 )
 
 // holding is the content of the node lock.
-type holding struct {
+type lockContent struct {
 	Session string `json:"session,omitempty"`
 	Holder  string `json:"holder,omitempty"`
 	// Lease is the holder's, so replicas may have different settings.
@@ -25,9 +25,9 @@ type holding struct {
 	expired bool
 }
 
-func (e *engine) readLock(c *client) (h holding, err error) {
+func (e *engine) readLock(c *client) (h lockContent, err error) {
 	asked := elector.Elapsed()
-	text, stat, err := c.current(e.lock)
+	text, stat, err := c.syncAndGet(e.lock)
 	if err != nil {
 		return h, err
 	}
@@ -39,8 +39,8 @@ func (e *engine) readLock(c *client) (h holding, err error) {
 }
 
 // Look implements kv.Engine.
-func (e *engine) Look(ctx context.Context) (s kv.Snapshot, err error) {
-	err = e.Do(ctx, bounded(func(c *client) error {
+func (e *engine) ReadState(ctx context.Context) (s kv.Snapshot, err error) {
+	err = e.Do(ctx, withContext(func(c *client) error {
 		lock, err := e.readLock(c)
 		if err != nil {
 			return err
@@ -61,8 +61,8 @@ func (e *engine) Look(ctx context.Context) (s kv.Snapshot, err error) {
 
 // change writes the lock as edit leaves it, unless that returns false. It creates the ephemeral node anew, which
 // thereby belongs to the present session of ZooKeeper.
-func (e *engine) change(ctx context.Context, edit func(*holding) bool) (done bool, err error) {
-	err = e.Do(ctx, bounded(func(c *client) error {
+func (e *engine) updateLock(ctx context.Context, edit func(*lockContent) bool) (done bool, err error) {
+	err = e.Do(ctx, withContext(func(c *client) error {
 		old, err := e.readLock(c)
 		next := old
 		if err != nil || !edit(&next) {
@@ -92,7 +92,7 @@ func (e *engine) nodeOf(session string) string { return e.lock + "/session-" + s
 // Take implements kv.Engine.
 func (e *engine) Take(ctx context.Context, holder string) (session string, taken bool, err error) {
 	session = rand.Text()
-	taken, err = e.change(ctx, func(h *holding) bool {
+	taken, err = e.updateLock(ctx, func(h *lockContent) bool {
 		h.Session = session
 		h.Holder = holder
 		h.Lease = e.opts.Lease
@@ -102,8 +102,8 @@ func (e *engine) Take(ctx context.Context, holder string) (session string, taken
 }
 
 // Hold implements kv.Engine.
-func (e *engine) Hold(ctx context.Context, session, holder string) (bool, error) {
-	return e.change(ctx, func(h *holding) bool {
+func (e *engine) Renew(ctx context.Context, session, holder string) (bool, error) {
+	return e.updateLock(ctx, func(h *lockContent) bool {
 		h.Holder = cmp.Or(holder, h.Holder)
 		return h.Session == session
 	})
@@ -111,9 +111,9 @@ func (e *engine) Hold(ctx context.Context, session, holder string) (bool, error)
 
 // Free implements kv.Engine.
 func (e *engine) Free(ctx context.Context, session string) error {
-	_, err := e.change(ctx, func(h *holding) bool {
+	_, err := e.updateLock(ctx, func(h *lockContent) bool {
 		holds := h.Session == session
-		*h = holding{}
+		*h = lockContent{}
 		return holds
 	})
 	return err

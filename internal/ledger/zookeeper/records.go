@@ -42,8 +42,8 @@ func (e *engine) buckets() (all []string) {
 
 // Commit implements kv.Engine.
 func (e *engine) Commit(ctx context.Context, commit kv.Commit) (done bool, err error) {
-	err = e.Do(ctx, bounded(func(c *client) error {
-		head, stat, err := c.current(e.head)
+	err = e.Do(ctx, withContext(func(c *client) error {
+		head, stat, err := c.syncAndGet(e.head)
 		done = string(head) == commit.Head
 		if err != nil || string(head) != commit.After {
 			return err
@@ -109,13 +109,15 @@ func (e *engine) Records(ctx context.Context) (map[string][]byte, error) {
 	reads, ctx := errgroup.WithContext(ctx)
 	reads.SetLimit(readsAtOnce)
 	for _, bucket := range e.buckets() {
-		reads.Go(func() error { return e.Page(ctx, bounded(func(c *client) error { return c.each(bucket, add) })) })
+		reads.Go(func() error {
+			return e.DoPage(ctx, withContext(func(c *client) error { return c.forEachChild(bucket, add) }))
+		})
 	}
 	return records, reads.Wait()
 }
 
 // each reads a node's children. The client may be a new one, on a server that is behind.
-func (c *client) each(parent string, take func(data []byte)) error {
+func (c *client) forEachChild(parent string, take func(data []byte)) error {
 	if _, err := c.Sync(parent); err != nil {
 		return err
 	}
@@ -131,8 +133,8 @@ func (c *client) each(parent string, take func(data []byte)) error {
 }
 
 // NoteMissed implements kv.Engine.
-func (e *engine) NoteMissed(ctx context.Context, missed string) error {
-	return e.Do(ctx, bounded(func(c *client) error {
+func (e *engine) SetMissed(ctx context.Context, missed string) error {
+	return e.Do(ctx, withContext(func(c *client) error {
 		_, err := c.Set(e.missed, []byte(missed), anyVersion)
 		return err
 	}))

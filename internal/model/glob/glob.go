@@ -25,7 +25,7 @@ func Match(pattern, text string) bool {
 			continue
 		}
 		r, size := utf8.DecodeRuneInString(text[t:])
-		if width, ok := one(pattern[p:], r); ok {
+		if width, ok := matchElement(pattern[p:], r); ok {
 			p += width
 			t += size
 			continue
@@ -42,7 +42,7 @@ func Match(pattern, text string) bool {
 }
 
 // one reports whether the first element of the pattern, which is no star, matches the character, and how long it is.
-func one(pattern string, r rune) (width int, ok bool) {
+func matchElement(pattern string, r rune) (width int, ok bool) {
 	if pattern == "" {
 		return 0, false
 	}
@@ -50,19 +50,19 @@ func one(pattern string, r rune) (width int, ok bool) {
 	case '?':
 		return 1, true
 	case '[':
-		return class(pattern, r)
+		return matchClass(pattern, r)
 	}
-	c, width, err := literal(pattern)
+	c, width, err := readLiteral(pattern)
 	return width, err == nil && c == r
 }
 
 // class reports whether the class that the pattern begins with has the character; width 0 when it is malformed.
-func class(pattern string, r rune) (width int, ok bool) {
+func matchClass(pattern string, r rune) (width int, ok bool) {
 	rest := pattern[1:]
 	rest, negated := strings.CutPrefix(rest, "^")
 	found := false
 	for first := true; first || !strings.HasPrefix(rest, "]"); first = false {
-		low, high, size := between(rest)
+		low, high, size := readClassRange(rest)
 		if size == 0 {
 			return 0, false
 		}
@@ -73,8 +73,8 @@ func class(pattern string, r rune) (width int, ok bool) {
 }
 
 // between reads one character of a class, or two with a hyphen between them; size 0 when there is none.
-func between(rest string) (low, high rune, size int) {
-	low, size, err := member(rest)
+func readClassRange(rest string) (low, high rune, size int) {
+	low, size, err := readClassChar(rest)
 	if err != nil {
 		return 0, 0, 0
 	}
@@ -82,7 +82,7 @@ func between(rest string) (low, high rune, size int) {
 	if !isRange {
 		return low, low, size
 	}
-	high, width, err := member(after)
+	high, width, err := readClassChar(after)
 	if err != nil {
 		return 0, 0, 0
 	}
@@ -90,15 +90,15 @@ func between(rest string) (low, high rune, size int) {
 }
 
 // member reads a character within a class, where hyphens and brackets have a meaning of their own.
-func member(rest string) (r rune, width int, err error) {
+func readClassChar(rest string) (r rune, width int, err error) {
 	if rest == "" || rest[0] == '-' || rest[0] == ']' {
 		return 0, 0, errPattern
 	}
-	return literal(rest)
+	return readLiteral(rest)
 }
 
 // literal reads a character that stands for itself, or one behind a backslash.
-func literal(pattern string) (r rune, width int, err error) {
+func readLiteral(pattern string) (r rune, width int, err error) {
 	escaped := 0
 	if strings.HasPrefix(pattern, `\`) {
 		escaped = 1
@@ -119,12 +119,12 @@ func Check(pattern string) string {
 		switch rest[0] {
 		case '*', '?':
 		case '[':
-			if width, _ = class(rest, 0); width == 0 {
+			if width, _ = matchClass(rest, 0); width == 0 {
 				return `has a class that is not closed, is empty or lacks an end of a range; write one as [a-z], or \[ for the character`
 			}
 		default:
 			var err error
-			if _, width, err = literal(rest); err != nil {
+			if _, width, err = readLiteral(rest); err != nil {
 				return `ends with a backslash; write \\ for the character`
 			}
 		}

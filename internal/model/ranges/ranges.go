@@ -12,7 +12,7 @@ import (
 const MaxNames = 10_000
 
 // meant matches ranges, and mistyped ones. Other braces are ordinary characters.
-var meant = regexp.MustCompile(`\{[\d\s-]*(\.\.+|…|-|–)[\d\s.-]*\}`)
+var rangeLike = regexp.MustCompile(`\{[\d\s-]*(\.\.+|…|-|–)[\d\s.-]*\}`)
 
 // Range is one entry of a list. A plain name has one member.
 type Range struct {
@@ -30,7 +30,7 @@ func Parse(pattern string) (Range, error) {
 	if _, _, exact := cutEnds(ends); exact && closed && !strings.Contains(suffix, "{") {
 		return newRange(prefix, ends, suffix) // every heartbeat repeats its patterns, and the search below is slow
 	}
-	found := meant.FindAllStringIndex(pattern, 2)
+	found := rangeLike.FindAllStringIndex(pattern, 2)
 	switch len(found) {
 	case 0:
 		return Range{prefix: pattern}, nil
@@ -147,12 +147,12 @@ func Count(patterns []string) (n int) {
 }
 
 // open ends a pattern that stands for every declared name with the same beginning.
-const open = "{..}"
+const openSuffix = "{..}"
 
 // Open returns the prefix of an open range such as tenant-{..}. Parse refuses such a pattern.
 func Open(pattern string) (prefix string, isOpen bool) {
-	prefix, isOpen = strings.CutSuffix(pattern, open)
-	return prefix, isOpen && !meant.MatchString(prefix)
+	prefix, isOpen = strings.CutSuffix(pattern, openSuffix)
+	return prefix, isOpen && !rangeLike.MatchString(prefix)
 }
 
 // Split separates the prefixes of the open ranges from the other patterns.

@@ -8,9 +8,9 @@ import (
 
 // MeantKey returns the known key that an unknown key of an object very likely means, or "". given has all the object's
 // keys. A synonym means something else if the known key is given too.
-func MeantKey(key string, given, known []string) string {
+func IntendedKey(key string, given, known []string) string {
 	absent := slices.DeleteFunc(slices.Clone(known), func(k string) bool { return slices.Contains(given, k) })
-	return cmp.Or(Respelt(key, known), NearMiss(key, absent))
+	return cmp.Or(SameExceptStyle(key, known), NearMiss(key, absent))
 }
 
 // NotKnown continues a sentence about an unknown key.

@@ -3,7 +3,7 @@ package spelling
 import "strconv"
 
 // Grouped returns a count with thousands separators.
-func Grouped(n int) string {
+func WithCommas(n int) string {
 	s := strconv.Itoa(n)
 	for i := len(s) - 3; i > 0; i -= 3 {
 		s = s[:i] + "," + s[i:]

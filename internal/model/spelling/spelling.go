@@ -13,7 +13,7 @@ import (
 func Nearest(name string, known []string) (best string) {
 	least := 4
 	for _, candidate := range slices.Sorted(slices.Values(known)) {
-		if d := distance(strings.ReplaceAll(name, "-", "_"), strings.ReplaceAll(candidate, "-", "_")); d < least {
+		if d := editDistance(strings.ReplaceAll(name, "-", "_"), strings.ReplaceAll(candidate, "-", "_")); d < least {
 			best = candidate
 			least = d
 		}
@@ -35,25 +35,25 @@ const longestKey = 64
 // NearMiss returns the known key that an unknown one very likely means, or "". It finds other cases and separators,
 // missing and other units, one or two mistyped letters, and some synonyms.
 func NearMiss(key string, known []string) string {
-	return cmp.Or(Respelt(key, known), find(key, known, synonym), find(key, known, mistyped))
+	return cmp.Or(SameExceptStyle(key, known), find(key, known, synonym), find(key, known, mistyped))
 }
 
 // Respelt returns the known key that differs from key only by case, separators or unit, or "".
-func Respelt(key string, known []string) string { return find(key, known, sameStem) }
+func SameExceptStyle(key string, known []string) string { return find(key, known, sameStem) }
 
 func find(key string, known []string, matches func(typed, known string) bool) string {
 	if len(key) > longestKey {
 		return ""
 	}
-	typed := fold(key)
-	if i := slices.IndexFunc(known, func(k string) bool { return matches(typed, fold(k)) }); i >= 0 {
+	typed := normalise(key)
+	if i := slices.IndexFunc(known, func(k string) bool { return matches(typed, normalise(k)) }); i >= 0 {
 		return known[i]
 	}
 	return ""
 }
 
 // fold keeps only letters and digits, in lower case.
-func fold(key string) string {
+func normalise(key string) string {
 	return strings.Map(func(r rune) rune {
 		if unicode.IsLetter(r) || unicode.IsDigit(r) {
 			return unicode.ToLower(r)
@@ -103,11 +103,11 @@ func mistyped(typed, known string) bool {
 	} else if len(stem) >= 4 {
 		allowed = 1
 	}
-	return min(distance(typed, known), distance(withoutUnit(typed), withoutUnit(known))) <= allowed
+	return min(editDistance(typed, known), editDistance(withoutUnit(typed), withoutUnit(known))) <= allowed
 }
 
 // distance counts the letters to add, drop, change or swap with a neighbour, to get from a to b.
-func distance(a, b string) int {
+func editDistance(a, b string) int {
 	var twoBack, back []int
 	row := make([]int, len(b)+1)
 	for j := range row {

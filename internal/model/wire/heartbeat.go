@@ -92,7 +92,7 @@ func nilIfEmpty(texts map[string]string) map[string]string {
 }
 
 // Message converts it. typos are the warnings of its decoder.
-func (h *Heartbeat) Message(f *Fields, typos []string) model.Heartbeat {
+func (h *Heartbeat) ToModel(f *Fields, typos []string) model.Heartbeat {
 	work, loads := splitWork(h.Work)
 	if i := slices.Index(typos, versionBesideLabels); i >= 0 && h.Labels[model.VersionLabel] != "" {
 		typos = slices.Concat(typos[:i], typos[i+1:]) // the worker sends both, so nothing is lost
@@ -129,7 +129,7 @@ func decodeAny(data []byte, hb *model.Heartbeat) error {
 	var h Heartbeat
 	typos, err := UnmarshalWithTypos(data, &h)
 	var f Fields
-	*hb = h.Message(&f, typos)
+	*hb = h.ToModel(&f, typos)
 	f.RequireID(hb.InstanceID, hb.Typos)
 	return cmp.Or(err, f.Err())
 }

@@ -269,7 +269,7 @@ func FuzzDecodeHeartbeat(f *testing.F) {
 			t.Fatal(err)
 		}
 		// encoding/json does not know the forms of habits.go, so it gets them rewritten.
-		if err := json.Unmarshal(withoutHabits(exact, reflect.TypeOf(theirs), false), &theirs); err != nil {
+		if err := json.Unmarshal(normaliseValue(exact, reflect.TypeOf(theirs), false), &theirs); err != nil {
 			t.Fatalf("accepted a wrong type: %q: %v", data, err)
 		}
 		maps.DeleteFunc(theirs.Labels, func(_ string, value *string) bool { return value == nil })
@@ -278,7 +278,7 @@ func FuzzDecodeHeartbeat(f *testing.F) {
 		assert.InDelta(t, Value(theirs.InFlightCount), float64(hb.InFlightCount), 0)
 		assert.InDelta(t, Value(theirs.LoadFactor), hb.LoadFactor, 0)
 		assert.Equal(t, theirs.Subscriptions != nil, hb.HasSubscriptions)
-		assert.Equal(t, model.FoldDuplicates(Value(theirs.Subscriptions)), hb.Subscriptions)
+		assert.Equal(t, model.RemoveDuplicates(Value(theirs.Subscriptions)), hb.Subscriptions)
 		assert.Len(t, hb.Labels, len(theirs.Labels))
 	})
 }

@@ -37,14 +37,14 @@ func Malformed(pointer, detail string) error {
 // Unmarshal decodes one JSON object into a struct. Keys must match exactly, unknown ones are ignored, and null means
 // that a field is absent. The result does not point into data. The error is an *Error.
 func Unmarshal(data []byte, into any) error {
-	if isShallowObject(data) && json.Unmarshal(data, into, valueRules) == nil {
+	if isShallowObject(data) && json.Unmarshal(data, into, customUnmarshalers) == nil {
 		return nil
 	}
 	if err := checkSyntax(data); err != nil {
 		return err
 	}
 	kind := jsontext.Value(data).Kind()
-	wrong := model.FieldErrors{{Detail: "must be an object, not " + kindName(kind) + typeRemedy("", '{', kind)}}
+	wrong := model.FieldErrors{{Detail: "must be an object, not " + kindName(kind) + typeHint("", '{', kind)}}
 	if kind == '{' {
 		wrong = unmarshalFields(data, into)
 	}
@@ -66,7 +66,7 @@ func checkSyntax(data []byte) error {
 		_, err := dec.ReadToken()
 		if syntax, is := errors.AsType[*jsontext.SyntacticError](err); is {
 			detail := fmt.Sprintf("invalid JSON at byte %d: %v%s", syntax.ByteOffset, syntax.Err,
-				syntaxRemedy(data, syntax.ByteOffset))
+				syntaxHint(data, syntax.ByteOffset))
 			if rest := string(data[syntax.ByteOffset:]); strings.HasPrefix(rest, "NaN") ||
 				strings.HasPrefix(rest, "Inf") {
 				detail = "JSON has no NaN or Infinity; send a finite number" // Python writes them
@@ -91,7 +91,7 @@ func checkSyntax(data []byte) error {
 // unmarshalFields decodes a well-formed object one field at a time, because the library stops at its first error.
 // Keys may repeat inside values that the service does not interpret, such as metadata.
 func unmarshalFields(data []byte, into any) (wrong model.FieldErrors) {
-	rules := json.JoinOptions(valueRules, jsontext.AllowDuplicateNames(true))
+	rules := json.JoinOptions(customUnmarshalers, jsontext.AllowDuplicateNames(true))
 	dec := jsontext.NewDecoder(bytes.NewBuffer(data), rules)
 	_, _ = dec.ReadToken() // checkSyntax has read all of this
 	for seen := map[string]bool{}; dec.PeekKind() == '"'; {
@@ -129,7 +129,7 @@ func describe(field string, err error) (pointer, detail string) {
 		name = "true or false"
 	}
 	return string(e.JSONPointer), "must be " + name + ", not " + kindName(e.JSONKind) +
-		typeRemedy(e.JSONPointer, want, e.JSONKind)
+		typeHint(e.JSONPointer, want, e.JSONKind)
 }
 
 func kindName(k jsontext.Kind) string {

@@ -19,18 +19,18 @@ import (
 // This and the hand-written reply in package api each save about a tenth of the processor time of a service with 1,000
 // idle workers. To measure it, run the load of BenchmarkHeldAtRest on builds with and without them.
 func DecodePlain(data []byte, hb *model.Heartbeat) (ok bool) {
-	p := plain{rest: data}
+	p := fastDecoder{rest: data}
 	*hb = model.Heartbeat{Group: model.DefaultGroup}
 	p.members(func(key []byte) { p.field(key, hb) })
 	return !p.failed && hb.Group != "" && len(bytes.TrimLeft(p.rest, " \r\n")) == 0
 }
 
-type plain struct {
+type fastDecoder struct {
 	rest   []byte
 	failed bool
 }
 
-func (p *plain) field(key []byte, hb *model.Heartbeat) {
+func (p *fastDecoder) field(key []byte, hb *model.Heartbeat) {
 	switch string(key) {
 	case "instance_id":
 		hb.InstanceID = string(p.text())
@@ -65,7 +65,7 @@ func (p *plain) field(key []byte, hb *model.Heartbeat) {
 	}
 }
 
-func (p *plain) placementField(key []byte, hb *model.Heartbeat) {
+func (p *fastDecoder) placementField(key []byte, hb *model.Heartbeat) {
 	switch string(key) {
 	case "can_serve":
 		hb.CanServe = p.names()
@@ -94,7 +94,7 @@ func (p *plain) placementField(key []byte, hb *model.Heartbeat) {
 	}
 }
 
-func (p *plain) work() (w Work) {
+func (p *fastDecoder) work() (w Work) {
 	p.members(func(key []byte) {
 		switch string(key) {
 		case "position":
@@ -114,7 +114,7 @@ func (p *plain) work() (w Work) {
 	return w
 }
 
-func (p *plain) saves() []model.Save {
+func (p *fastDecoder) saves() []model.Save {
 	var all []Save
 	for more := p.open('[', ']'); more; more = p.next(']') {
 		all = append(all, p.decodeCheckpoint())
@@ -122,7 +122,7 @@ func (p *plain) saves() []model.Save {
 	return savesOf(all)
 }
 
-func (p *plain) decodeCheckpoint() (s Save) {
+func (p *fastDecoder) decodeCheckpoint() (s Save) {
 	p.members(func(key []byte) {
 		switch string(key) {
 		case "subscription":
@@ -144,7 +144,7 @@ func (p *plain) decodeCheckpoint() (s Save) {
 	return s
 }
 
-func (p *plain) stepReport() *model.StepReport {
+func (p *fastDecoder) stepReport() *model.StepReport {
 	var r model.StepReport
 	p.members(func(key []byte) {
 		switch string(key) {
@@ -182,29 +182,29 @@ func (p *plain) stepReport() *model.StepReport {
 }
 
 // escapedText reads any string.
-func (p *plain) escapedText() string {
+func (p *fastDecoder) escapedText() string {
 	start := p.rest
-	p.need(p.take('"'))
+	p.require(p.take('"'))
 	escaped := false
 	p.while(func(c byte) bool {
 		ends := c == '"' && !escaped
 		escaped = c == '\\' && !escaped
 		return !ends
 	})
-	p.need(p.take('"'))
+	p.require(p.take('"'))
 	text, err := jsontext.AppendUnquote(nil, start[:len(start)-len(p.rest)])
-	p.need(err == nil)
+	p.require(err == nil)
 	return string(text)
 }
 
 // members calls read for each key of an object, unless its value is null.
-func (p *plain) members(read func(key []byte)) {
+func (p *fastDecoder) members(read func(key []byte)) {
 	const maxKeys = 24
 	seen := make([][]byte, 0, maxKeys)
 	for more := p.open('{', '}'); more; more = p.next('}') {
 		key := p.key()
-		p.need(len(seen) < maxKeys)
-		p.need(!slices.ContainsFunc(seen, func(earlier []byte) bool { return bytes.Equal(key, earlier) }))
+		p.require(len(seen) < maxKeys)
+		p.require(!slices.ContainsFunc(seen, func(earlier []byte) bool { return bytes.Equal(key, earlier) }))
 		seen = append(seen, key)
 		if !p.word("null") {
 			read(key)
@@ -212,9 +212,9 @@ func (p *plain) members(read func(key []byte)) {
 	}
 }
 
-func (p *plain) need(holds bool) { p.failed = p.failed || !holds }
+func (p *fastDecoder) require(holds bool) { p.failed = p.failed || !holds }
 
-func (p *plain) take(c byte) bool {
+func (p *fastDecoder) take(c byte) bool {
 	found := len(p.rest) > 0 && p.rest[0] == c
 	if found {
 		p.rest = p.rest[1:]
@@ -223,27 +223,27 @@ func (p *plain) take(c byte) bool {
 }
 
 // open enters an object or array, and reports whether it has elements.
-func (p *plain) open(opening, closing byte) bool {
-	p.need(p.take(opening))
+func (p *fastDecoder) open(opening, closing byte) bool {
+	p.require(p.take(opening))
 	return !p.failed && !p.take(closing)
 }
 
 // next reports whether another element follows.
-func (p *plain) next(closing byte) bool {
+func (p *fastDecoder) next(closing byte) bool {
 	more := p.take(',')
-	p.need(more || p.take(closing))
+	p.require(more || p.take(closing))
 	p.take(' ')
 	return more && !p.failed
 }
 
-func (p *plain) key() []byte {
+func (p *fastDecoder) key() []byte {
 	key := p.text()
-	p.need(p.take(':'))
+	p.require(p.take(':'))
 	p.take(' ')
 	return key
 }
 
-func (p *plain) while(fits func(byte) bool) []byte {
+func (p *fastDecoder) while(fits func(byte) bool) []byte {
 	n := 0
 	all := p.rest
 	for n < len(all) && fits(all[n]) {
@@ -253,52 +253,52 @@ func (p *plain) while(fits func(byte) bool) []byte {
 	return all[:n]
 }
 
-func (p *plain) text() []byte {
-	p.need(p.take('"'))
+func (p *fastDecoder) text() []byte {
+	p.require(p.take('"'))
 	text := p.while(func(c byte) bool { return c >= ' ' && c <= '~' && c != '"' && c != '\\' })
-	p.need(p.take('"'))
+	p.require(p.take('"'))
 	return text
 }
 
-func (p *plain) word(word string) (found bool) {
+func (p *fastDecoder) word(word string) (found bool) {
 	p.rest, found = bytes.CutPrefix(p.rest, []byte(word))
 	return found
 }
 
-func (p *plain) boolean() bool {
+func (p *fastDecoder) boolean() bool {
 	is := p.word("true")
-	p.need(is || p.word("false"))
+	p.require(is || p.word("false"))
 	return is
 }
 
-func (p *plain) timestamp() time.Time {
+func (p *fastDecoder) timestamp() time.Time {
 	t, err := ParseTimestamp(string(p.text()))
-	p.need(err == nil)
+	p.require(err == nil)
 	return t
 }
 
-func (p *plain) number() []byte {
+func (p *fastDecoder) number() []byte {
 	text := p.while(func(c byte) bool { return c >= '0' && c <= '9' || strings.IndexByte(".+-eE", c) >= 0 })
 	whole, fraction, point := bytes.Cut(text, []byte("."))
 	usual := (len(whole) == 1 || len(whole) > 1 && whole[0] != '0') && point == (len(fraction) > 0)
-	p.need(usual && !bytes.ContainsAny(text, "+-eE") || jsontext.Value(text).IsValid())
+	p.require(usual && !bytes.ContainsAny(text, "+-eE") || jsontext.Value(text).IsValid())
 	return text
 }
 
-func (p *plain) integer() int64 {
+func (p *fastDecoder) integer() int64 {
 	n, err := parseInteger(string(p.number()))
-	p.need(err == nil)
+	p.require(err == nil)
 	return n
 }
 
-func (p *plain) float() float64 {
+func (p *fastDecoder) float() float64 {
 	f, err := strconv.ParseFloat(string(p.number()), 64)
-	p.need(err == nil)
+	p.require(err == nil)
 	return f
 }
 
 // names reads an array of strings. They share one allocation.
-func (p *plain) names() []string {
+func (p *fastDecoder) names() []string {
 	start := p.rest
 	count := 0
 	for more := p.open('[', ']'); more; more = p.next(']') {
@@ -311,15 +311,15 @@ func (p *plain) names() []string {
 		_, rest, _ = strings.Cut(rest, `"`)
 		names[i], rest, _ = strings.Cut(rest, `"`)
 	}
-	return model.FoldDuplicates(names)
+	return model.RemoveDuplicates(names)
 }
 
-func (p *plain) texts() map[string]string {
+func (p *fastDecoder) texts() map[string]string {
 	return objectOf(p, func() string { return string(p.text()) })
 }
 
 // objectOf returns nil for an empty object.
-func objectOf[V any](p *plain, read func() V) (all map[string]V) {
+func objectOf[V any](p *fastDecoder, read func() V) (all map[string]V) {
 	count := 0
 	for more := p.open('{', '}'); more; more = p.next('}') {
 		if all == nil {
@@ -329,6 +329,6 @@ func objectOf[V any](p *plain, read func() V) (all map[string]V) {
 		all[key] = read()
 		count++
 	}
-	p.need(len(all) == count)
+	p.require(len(all) == count)
 	return all
 }

@@ -17,7 +17,7 @@ func SenderOf(data []byte) (sender model.PeerKey) {
 	if dec.PeekKind() != '{' {
 		return sender
 	}
-	err := Elements(dec, func() error {
+	err := ForEachElement(dec, func() error {
 		token, err := dec.ReadToken()
 		if err != nil {
 			return err

@@ -18,7 +18,7 @@ import (
 )
 
 //nolint:gochecknoglobals // constant, like valueRules
-var onlyKnownKeys = json.JoinOptions(valueRules, json.RejectUnknownMembers(true))
+var onlyKnownKeys = json.JoinOptions(customUnmarshalers, json.RejectUnknownMembers(true))
 
 // UnmarshalWithTypos is Unmarshal for a worker's message, which may have the habits in habits.go. It also returns a
 // warning for each ignored key that very likely means a known one, even together with an error. A message without
@@ -28,23 +28,23 @@ func UnmarshalWithTypos(data []byte, into any) (typos []string, _ error) {
 	if withinDepth && json.Unmarshal(data, into, onlyKnownKeys) == nil {
 		return nil, nil
 	}
-	typos = typosIn(lenientDecoder(data), reflect.TypeOf(into))
+	typos = findTypos(lenientDecoder(data), reflect.TypeOf(into))
 	err := Unmarshal(data, into)
 	if wrong, is := errors.AsType[*Error](err); is && !wrong.Malformed && withinDepth {
-		err = Unmarshal(withoutHabits(data, reflect.TypeOf(into), false), into)
+		err = Unmarshal(normaliseValue(data, reflect.TypeOf(into), false), into)
 	}
 	return typos, err
 }
 
 // typosIn reads one value. It checks only the first element of a list or a map, because the same code wrote them all.
 // It leaves syntax errors to Unmarshal.
-func typosIn(dec *jsontext.Decoder, into reflect.Type) (typos []string) {
+func findTypos(dec *jsontext.Decoder, into reflect.Type) (typos []string) {
 	given := dec.PeekKind()
 	switch kind := into.Kind(); {
 	case kind == reflect.Pointer:
-		return typosIn(dec, into.Elem())
+		return findTypos(dec, into.Elem())
 	case kind == reflect.Struct && given == '{':
-		return typosInObject(dec, formOf(into))
+		return typosInObject(dec, structKeysOf(into))
 	case kind == reflect.Map && given == '{', kind == reflect.Slice && given == '[':
 		all, _ := dec.ReadValue()
 		if into.Elem().Kind() != reflect.Struct {
@@ -55,7 +55,7 @@ func typosIn(dec *jsontext.Decoder, into reflect.Type) (typos []string) {
 		if given == '{' {
 			_, _ = first.ReadToken() // the first key
 		}
-		return typosIn(first, into.Elem())
+		return findTypos(first, into.Elem())
 	}
 	_ = dec.SkipValue()
 	return nil
@@ -68,7 +68,7 @@ func lenientDecoder(data []byte) *jsontext.Decoder {
 // maxCompared bounds the work for an object with very many keys.
 const maxCompared = 40
 
-func typosInObject(dec *jsontext.Decoder, f *form) (typos []string) {
+func typosInObject(dec *jsontext.Decoder, f *structKeys) (typos []string) {
 	var given []string
 	_, _ = dec.ReadToken()
 	for i := 0; i < maxCompared && dec.PeekKind() == '"'; i++ {
@@ -80,7 +80,7 @@ func typosInObject(dec *jsontext.Decoder, f *form) (typos []string) {
 		if dec.PeekKind() != 'n' { // null counts as absent
 			given = append(given, key)
 		}
-		typos = append(typos, typosIn(dec, cmp.Or(f.fields[key], reflect.TypeFor[any]()))...)
+		typos = append(typos, findTypos(dec, cmp.Or(f.fields[key], reflect.TypeFor[any]()))...)
 	}
 	_, _ = dec.ReadToken()
 	return append(typos, f.typosAmong(given)...)
@@ -89,37 +89,37 @@ func typosInObject(dec *jsontext.Decoder, f *form) (typos []string) {
 const versionBesideLabels = `version was ignored, because it must be a label: send "labels": {"version": "v2"}.`
 
 // form has the keys of a struct.
-type form struct {
+type structKeys struct {
 	fields map[string]reflect.Type
 	mu     sync.Mutex
 	// judged has the result for each set of keys. A worker repeats its keys, and comparing them costs ten decodings.
-	judged map[string][]string
+	cache map[string][]string
 }
 
-var forms sync.Map //nolint:gochecknoglobals // a cache by reflect.Type
+var structKeysByType sync.Map //nolint:gochecknoglobals // a cache by reflect.Type
 
-func formOf(t reflect.Type) *form {
-	cached, _ := forms.Load(t)
-	if f, found := cached.(*form); found {
+func structKeysOf(t reflect.Type) *structKeys {
+	cached, _ := structKeysByType.Load(t)
+	if f, found := cached.(*structKeys); found {
 		return f
 	}
-	f := &form{fields: map[string]reflect.Type{}, judged: map[string][]string{}}
+	f := &structKeys{fields: map[string]reflect.Type{}, cache: map[string][]string{}}
 	for field := range t.Fields() {
 		if key, _, _ := strings.Cut(field.Tag.Get("json"), ","); key != "" {
 			f.fields[key] = field.Type
 		}
 	}
-	forms.Store(t, f)
+	structKeysByType.Store(t, f)
 	return f
 }
 
-func (f *form) typosAmong(given []string) []string {
+func (f *structKeys) typosAmong(given []string) []string {
 	const maxSets, longestSet = 256, 1024
 	slices.Sort(given)
 	set := strings.Join(given, "\x00")
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	typos, found := f.judged[set]
+	typos, found := f.cache[set]
 	if found {
 		return typos
 	}
@@ -129,15 +129,15 @@ func (f *form) typosAmong(given []string) []string {
 			typos = append(typos, versionBesideLabels)
 			continue
 		}
-		if meant := spelling.MeantKey(key, given, known); meant != "" && f.fields[key] == nil {
+		if meant := spelling.IntendedKey(key, given, known); meant != "" && f.fields[key] == nil {
 			typos = append(typos, spelling.IgnoredKey(key, meant))
 		}
 	}
-	if len(f.judged) == maxSets {
-		clear(f.judged)
+	if len(f.cache) == maxSets {
+		clear(f.cache)
 	}
 	if len(set) <= longestSet {
-		f.judged[set] = typos
+		f.cache[set] = typos
 	}
 	return typos
 }

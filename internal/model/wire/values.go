@@ -13,15 +13,19 @@ import (
 var errDuplicate = errors.New("is a duplicate key; send it once")
 
 // valueRules covers the types for which the contract differs from the library.
-var valueRules = json.WithUnmarshalers(json.JoinUnmarshalers( //nolint:gochecknoglobals // constant; it caches lookups
-	rule('0', "an integer", readInteger),
-	rule('[', "an array of strings", readNames),
-	rule('{', "an object", readStringMap),
+var customUnmarshalers = json.WithUnmarshalers(json.JoinUnmarshalers( //nolint:gochecknoglobals // constant; it caches lookups
+	unmarshalerFor('0', "an integer", readInteger),
+	unmarshalerFor('[', "an array of strings", readNames),
+	unmarshalerFor('{', "an object", readStringMap),
 	json.UnmarshalFromFunc(unmarshalRaw),
 ))
 
-// rule reads values of one kind. null leaves the field as it is.
-func rule[T any](kind jsontext.Kind, name string, read func(*jsontext.Decoder) (T, error)) *json.Unmarshalers {
+// unmarshalerFor returns an unmarshaler that reads JSON values of the given kind. null leaves the field unchanged.
+func unmarshalerFor[T any](
+	kind jsontext.Kind,
+	name string,
+	read func(*jsontext.Decoder) (T, error),
+) *json.Unmarshalers {
 	return json.UnmarshalFromFunc(func(dec *jsontext.Decoder, to *T) (err error) {
 		if dec.PeekKind() == 'n' {
 			return dec.SkipValue()
@@ -39,10 +43,10 @@ func Expect(dec *jsontext.Decoder, kind jsontext.Kind, name string) error {
 	if got == kind {
 		return nil
 	}
-	_ = dec.SkipValue() // moves the pointer there
+	_ = dec.SkipValue() // so that the error points at this value
 	return &json.SemanticError{
 		JSONPointer: dec.StackPointer(),
-		Err:         fmt.Errorf("must be %s, not %s%s", name, kindName(got), typeRemedy(dec.StackPointer(), kind, got)),
+		Err:         fmt.Errorf("must be %s, not %s%s", name, kindName(got), typeHint(dec.StackPointer(), kind, got)),
 	}
 }
 
@@ -63,7 +67,7 @@ func readString(dec *jsontext.Decoder) (string, error) {
 }
 
 // Elements calls read until the array or object that comes next has ended.
-func Elements(dec *jsontext.Decoder, read func() error) error {
+func ForEachElement(dec *jsontext.Decoder, read func() error) error {
 	_, err := dec.ReadToken()
 	for err == nil && dec.PeekKind() != ']' && dec.PeekKind() != '}' {
 		err = read()
@@ -77,17 +81,17 @@ func Elements(dec *jsontext.Decoder, read func() error) error {
 // readNames drops repeated names.
 func readNames(dec *jsontext.Decoder) ([]string, error) {
 	names := make([]string, 0, 4)
-	err := Elements(dec, func() error {
+	err := ForEachElement(dec, func() error {
 		name, err := readString(dec)
 		names = append(names, name)
 		return err
 	})
-	return model.FoldDuplicates(names), err
+	return model.RemoveDuplicates(names), err
 }
 
 func readStringMap(dec *jsontext.Decoder) (map[string]string, error) {
 	values := map[string]string{}
-	return values, Elements(dec, func() error {
+	return values, ForEachElement(dec, func() error {
 		key, err := readString(dec)
 		if _, twice := values[key]; twice {
 			return &json.SemanticError{JSONPointer: dec.StackPointer(), Err: errDuplicate}

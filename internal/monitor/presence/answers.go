@@ -9,7 +9,7 @@ import (
 // answers tracks whether a process receives the replies to its held heartbeats (long polls). Each reply has an etag,
 // and the process confirms the reply by sending that etag in its next heartbeat. If a process has never sent an etag,
 // it confirms a reply by acknowledging the revision of the reply's subscription list.
-type answers struct {
+type confirmations struct {
 	incarnation string
 	// quotes is true once the process has quoted an etag.
 	quotes bool
@@ -47,7 +47,7 @@ func (p *Presence) ExpectConfirmation(name, incarnation string, sent time.Time, 
 		return
 	}
 	if s.answers.incarnation != incarnation {
-		s.answers = answers{incarnation: incarnation}
+		s.answers = confirmations{incarnation: incarnation}
 	}
 	if s.answers.unconfirmedSince.IsZero() || sent.IsZero() {
 		s.answers.unconfirmedSince = sent

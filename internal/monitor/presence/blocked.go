@@ -3,29 +3,29 @@ package presence
 import "time"
 
 // NoteBlocked adds a time in which heartbeats may have queued up behind others, such as in a proxy.
-func (p *Presence) NoteBlocked(length time.Duration) {
+func (p *Presence) AddBlockedTime(length time.Duration) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.blocked += length
 }
 
 // LongestExcuse keeps a service that is always overloaded from overlooking a crash for ever.
-const LongestExcuse = 3 * time.Minute
+const MaxExtension = 3 * time.Minute
 
 // MayBeBlocked reports whether Excuse would extend a peer's timeout.
 func (p *Presence) MayBeBlocked(name string) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.owedTo(p.peers[name]) > 0
+	return p.extensionFor(p.peers[name]) > 0
 }
 
 // Excuse extends a peer's expired timeout by the time for which its heartbeats may have been blocked. It returns false
 // if the timeout stands.
-func (p *Presence) Excuse(name string) bool {
+func (p *Presence) ExtendIfBlocked(name string) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	s := p.peers[name]
-	owed := p.owedTo(s)
+	owed := p.extensionFor(s)
 	if owed <= 0 {
 		return false
 	}
@@ -35,13 +35,13 @@ func (p *Presence) Excuse(name string) bool {
 	return true
 }
 
-func (p *Presence) owedTo(s *sighting) time.Duration {
+func (p *Presence) extensionFor(s *peerState) time.Duration {
 	if s == nil || s.overBus || s.timer.Running() {
 		return 0
 	}
 	// The queue has a list for each duration, so extensions are whole seconds.
 	owed := (p.blocked - s.blockedBefore).Round(time.Second)
-	return min(owed, s.timer.Timeout(), (LongestExcuse - s.excused).Truncate(time.Second))
+	return min(owed, s.timer.Timeout(), (MaxExtension - s.excused).Truncate(time.Second))
 }
 
 // LastTwo returns when a peer's last two heartbeats arrived. Both times are zero unless there were two, over HTTP.

@@ -36,14 +36,14 @@ func (p *Presence) connectedTime() time.Duration {
 	if p.bus.down {
 		return p.bus.connected
 	}
-	return p.bus.connected + p.timeouts.Awake() - p.bus.upAt
+	return p.bus.connected + p.timeouts.RunningTime() - p.bus.upAt
 }
 
 // ExpectOverBus notes that a peer is heard over the bus, unless one of its heartbeats has arrived already.
 func (p *Presence) ExpectOverBus(name string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if s := p.ensure(name); s.lastSeen.IsZero() {
+	if s := p.getOrCreate(name); s.lastSeen.IsZero() {
 		s.overBus = true
 	}
 }
@@ -65,13 +65,13 @@ func (p *Presence) BusUp(backlogUntil time.Time, longest time.Duration) {
 	defer p.mu.Unlock()
 	now := p.connectedTime()
 	p.bus.backlogUntil = backlogUntil
-	p.bus.noteConnection(connection{p.now(), now}, longest)
+	p.bus.addConnection(connection{p.now(), now}, longest)
 	if !p.bus.down {
 		return
 	}
 	p.bus.down = false
-	p.bus.upAt = p.timeouts.Awake()
-	var spent []*sighting
+	p.bus.upAt = p.timeouts.RunningTime()
+	var spent []*peerState
 	p.timeouts.RestartIf(func(name string) bool {
 		s := p.peers[name]
 		if s.overBus && !s.afterOutage.begun {
@@ -87,7 +87,7 @@ func (p *Presence) BusUp(backlogUntil time.Time, longest time.Duration) {
 	}
 }
 
-func (b *busState) noteConnection(c connection, longest time.Duration) {
+func (b *busState) addConnection(c connection, longest time.Duration) {
 	for len(b.connections) > 1 && c.reading-b.connections[1].reading >= longest {
 		b.connections = b.connections[1:]
 	}
@@ -98,7 +98,7 @@ func (b *busState) noteConnection(c connection, longest time.Duration) {
 
 // MayBeUnheard reports whether a peer may have sent a heartbeat since a time, while this replica did not listen to the
 // bus. It is false once the peer is heard, or has had time to be.
-func (p *Presence) MayBeUnheard(name string, timeout time.Duration, since time.Time) bool {
+func (p *Presence) MayHaveMissedHeartbeat(name string, timeout time.Duration, since time.Time) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	i := slices.IndexFunc(p.bus.connections, func(c connection) bool { return c.at.After(since) })

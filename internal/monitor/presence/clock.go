@@ -4,7 +4,7 @@ import "time"
 
 // clock estimates the offset of a peer's clock. Each sample is a heartbeat's arrival minus its timestamp, so it
 // includes the transit time. The smallest of the last 16 samples is the best estimate.
-type clock struct {
+type clockEstimator struct {
 	offsets [keptOffsets]time.Duration
 	n       uint64
 	// step is set while the timestamps suggest that the peer's clock was set back.
@@ -26,7 +26,7 @@ const keptOffsets = 16
 // maxOffset caps a sample, so that an absurd timestamp cannot overflow a Duration later.
 const maxOffset = 100 * 365 * 24 * time.Hour
 
-func (k *clock) sample(offset time.Duration) {
+func (k *clockEstimator) sample(offset time.Duration) {
 	offset = min(max(offset, -maxOffset), maxOffset)
 	k.offsets[k.n%keptOffsets] = offset
 	k.n++
@@ -34,7 +34,7 @@ func (k *clock) sample(offset time.Duration) {
 }
 
 // smallest returns the smallest recent offset. It returns false if no heartbeat had a timestamp.
-func (k *clock) smallest() (time.Duration, bool) {
+func (k *clockEstimator) smallest() (time.Duration, bool) {
 	if k.n == 0 {
 		return 0, false
 	}
@@ -48,7 +48,7 @@ func (k *clock) smallest() (time.Duration, bool) {
 // confirmStep decides whether heartbeats with old timestamps mean that the peer's clock was set back. It takes three
 // such heartbeats with a constant offset, spread over at least half a timeout. Once it has them, it adopts the new
 // offset and returns true.
-func (k *clock) confirmStep(b stampedBeat, timeout time.Duration) bool {
+func (k *clockEstimator) confirmStep(b stampedBeat, timeout time.Duration) bool {
 	if k.step == nil || !spacedAlike(k.step.last, b) {
 		k.step = &clockStep{first: b}
 	}
@@ -61,8 +61,8 @@ func (k *clock) confirmStep(b stampedBeat, timeout time.Duration) bool {
 	return true
 }
 
-func (k *clock) reset(offset time.Duration) {
-	*k = clock{}
+func (k *clockEstimator) reset(offset time.Duration) {
+	*k = clockEstimator{}
 	k.sample(offset)
 }
 
@@ -80,7 +80,7 @@ func spacedAlike(a, b stampedBeat) bool {
 
 // late reports whether a heartbeat was in transit for longer than the timeout. If the peer's clock was set back, its
 // heartbeats only seem late. After a few of them, late recognises that and returns false.
-func (k *clock) late(now, stamp time.Time, timeout time.Duration) bool {
+func (k *clockEstimator) isLate(now, stamp time.Time, timeout time.Duration) bool {
 	least, known := k.smallest()
 	if stamp.IsZero() || !known || now.Sub(stamp)-least <= timeout {
 		return false

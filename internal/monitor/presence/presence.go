@@ -12,7 +12,7 @@ import (
 // Presence tracks the heartbeats of all peers. It is safe for concurrent use, and records one in constant time.
 type Presence struct {
 	mu       sync.Mutex
-	peers    map[string]*sighting
+	peers    map[string]*peerState
 	timeouts *timers.Queue
 	now      func() time.Time
 	bus      busState
@@ -22,7 +22,7 @@ type Presence struct {
 
 // New returns a Presence without peers. now must be the clock whose readings Tick and Record receive.
 func New(now func() time.Time) *Presence {
-	p := &Presence{peers: map[string]*sighting{}, timeouts: timers.NewQueue(now), now: now}
+	p := &Presence{peers: map[string]*peerState{}, timeouts: timers.NewQueue(now), now: now}
 	p.timeouts.Suspended = func(name string) bool { return p.bus.down && p.peers[name].overBus }
 	return p
 }
@@ -76,17 +76,17 @@ func (p *Presence) RestartAll() {
 func (p *Presence) Expect(name string, timeout time.Duration) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	timer := &p.ensure(name).timer
+	timer := &p.getOrCreate(name).timer
 	if timer.Timeout() != timeout {
 		p.timeouts.Stop(timer)
 	}
 	p.timeouts.Start(timer, timeout)
 }
 
-func (p *Presence) ensure(name string) *sighting {
+func (p *Presence) getOrCreate(name string) *peerState {
 	s := p.peers[name]
 	if s == nil {
-		s = &sighting{timer: timers.Timer{Name: name}, blockedBefore: p.blocked}
+		s = &peerState{timer: timers.Timer{Name: name}, blockedBefore: p.blocked}
 		p.peers[name] = s
 	}
 	return s
@@ -117,14 +117,14 @@ func (p *Presence) Record(
 ) Arrival {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	s := p.ensure(name)
+	s := p.getOrCreate(name)
 	a := Arrival{
 		Seen: model.Seen{
 			Worked: s.work.everWorked, IdleSince: s.work.idleSince, BusyAt: s.work.busyAt, Connected: s.connected,
 			Previous: s.lastSeen,
 		},
 		TimeoutRunning: s.timer.Running(),
-		TooOld:         now.Before(p.bus.backlogUntil) && s.clock.late(now, hb.Timestamp, timeout),
+		TooOld:         now.Before(p.bus.backlogUntil) && s.clock.isLate(now, hb.Timestamp, timeout),
 	}
 	if a.TooOld {
 		return a
@@ -136,7 +136,7 @@ func (p *Presence) Record(
 		a.Previous = now.Add(-p.timeouts.Elapsed(&s.timer))
 	}
 	p.timeouts.Restart(&s.timer, now)
-	s.arrive(now, overBus)
+	s.recordArrival(now, overBus)
 	s.blockedBefore = p.blocked
 	a.Newest = s.isNewest(now, hb.Timestamp, timeout)
 	if a.Newest {
@@ -243,7 +243,7 @@ func (p *Presence) SenderClock(name string, timeout time.Duration) (alive bool, 
 }
 
 // Sighting is a copy of everything that Presence knows about a peer.
-type Sighting struct {
+type PeerInfo struct {
 	Beat
 	model.Clock
 
@@ -255,12 +255,12 @@ type Sighting struct {
 
 // Sighting returns what is known from a peer's heartbeats. It returns the zero value if none has arrived since this
 // replica became the leader.
-func (p *Presence) Sighting(name string) Sighting {
+func (p *Presence) Info(name string) PeerInfo {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	s := p.peers[name]
 	if s == nil {
-		return Sighting{}
+		return PeerInfo{}
 	}
-	return Sighting{Beat: s.beat, Clock: s.senderClock(), Intervals: s.intervals.list(), Connected: s.connected}
+	return PeerInfo{Beat: s.beat, Clock: s.senderClock(), Intervals: s.intervals.list(), Connected: s.connected}
 }

@@ -9,7 +9,7 @@ import (
 )
 
 // sighting is the in-memory record of one peer's heartbeats.
-type sighting struct {
+type peerState struct {
 	timer timers.Timer
 	// lastSeen is when the last heartbeat arrived, even if that heartbeat was out of order.
 	lastSeen time.Time
@@ -30,10 +30,10 @@ type sighting struct {
 	restartedForPause bool
 	// afterOutage begins at the end of the first outage of the bus since the last heartbeat.
 	afterOutage grace
-	clock       clock
+	clock       clockEstimator
 	work        workHistory
 	intervals   intervals
-	answers     answers
+	answers     confirmations
 }
 
 // Beat has the fields of a heartbeat that change too often to be stored.
@@ -50,7 +50,7 @@ type Beat struct {
 }
 
 // arrive records the arrival of a heartbeat, whatever its content is.
-func (s *sighting) arrive(now time.Time, overBus bool) {
+func (s *peerState) recordArrival(now time.Time, overBus bool) {
 	// A new peer's heartbeats are recorded only once they are stored, so in any order.
 	if !now.Before(s.lastSeen) {
 		if !s.lastSeen.IsZero() {
@@ -66,7 +66,7 @@ func (s *sighting) arrive(now time.Time, overBus bool) {
 
 // isNewest reports whether a heartbeat is newer than the peer's previous ones, by the sender's timestamps. If the
 // sender's clock has been set back, an older timestamp counts as the newest too.
-func (s *sighting) isNewest(now, stamp time.Time, timeout time.Duration) bool {
+func (s *peerState) isNewest(now, stamp time.Time, timeout time.Duration) bool {
 	if stamp.IsZero() || !s.stamped || !stamp.Before(s.beat.Timestamp) {
 		return true
 	}
@@ -75,7 +75,7 @@ func (s *sighting) isNewest(now, stamp time.Time, timeout time.Duration) bool {
 
 // storeBeat records a heartbeat as the peer's most recent one. It reports whether the peer has made progress since the
 // previous heartbeat.
-func (s *sighting) storeBeat(now time.Time, hb *model.Heartbeat) (progressed bool) {
+func (s *peerState) storeBeat(now time.Time, hb *model.Heartbeat) (progressed bool) {
 	progressed = !s.beat.HasProgress || s.beat.InFlightCount == 0 || s.beat.Progress != hb.Progress
 	s.beat = Beat{
 		Timestamp: hb.Timestamp, ReceivedAt: now, InFlightCount: hb.InFlightCount, IsLeader: hb.IsLeader,
@@ -94,7 +94,7 @@ func (s *sighting) storeBeat(now time.Time, hb *model.Heartbeat) (progressed boo
 	return progressed
 }
 
-func (s *sighting) senderClock() model.Clock {
+func (s *peerState) senderClock() model.Clock {
 	offset, known := s.clock.smallest()
 	return model.Clock{Offset: offset, Known: known, Newest: s.beat.Timestamp, LastSeen: s.lastSeen}
 }

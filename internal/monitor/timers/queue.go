@@ -103,7 +103,7 @@ func (q *Queue) RestartIf(matches func(name string) bool) {
 			}
 		}
 	}
-	for _, t := range matching { // only now, because a restart moves a timer within the lists
+	for _, t := range matching { // in a second loop, because a restart moves a timer within the lists
 		q.Restart(t, q.clock.now())
 	}
 }
@@ -139,7 +139,7 @@ func (q *Queue) Stop(t *Timer) {
 }
 
 // Awake reads the clock, which stands still while the process is paused.
-func (q *Queue) Awake() time.Duration { return q.clock.awake }
+func (q *Queue) RunningTime() time.Duration { return q.clock.awake }
 
 // Elapsed returns the time from a timer's latest start to the last tick.
 func (q *Queue) Elapsed(t *Timer) time.Duration { return q.clock.awake - t.startedAt }

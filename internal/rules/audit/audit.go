@@ -131,7 +131,7 @@ func (r *revision) change() model.Change {
 // differences returns the first items that were removed, and the first that were added. If only the order has changed,
 // it returns both lists from their first difference on.
 func differences(before, after []string) (was, is []string) {
-	was = append([]string{}, state.Without(before, after)...) // an empty list, and not null
+	was = append([]string{}, state.Without(before, after)...) // so that it is encoded as [], and not as null
 	is = append([]string{}, state.Without(after, before)...)
 	if len(was)+len(is) == 0 {
 		same := 0
@@ -147,7 +147,7 @@ func differences(before, after []string) (was, is []string) {
 func (f fields) encode() json.RawMessage {
 	text, err := json.Marshal(f)
 	if err != nil {
-		panic(err) // a bug in describe
+		panic(err) // describe has returned a value that cannot be encoded, which is a bug
 	}
 	return text
 }

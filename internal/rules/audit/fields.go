@@ -17,16 +17,16 @@ type objectKey struct{ kind, group, name string }
 type fields map[string]any
 
 // hidden is a secret. The audit compares its value, so that it notices a change, and stores only shown.
-type hidden struct{ value, shown string }
+type redacted struct{ value, shown string }
 
 // MarshalJSON implements json.Marshaler.
-func (h hidden) MarshalJSON() ([]byte, error) { return json.Marshal(h.shown) }
+func (h redacted) MarshalJSON() ([]byte, error) { return json.Marshal(h.shown) }
 
-func hide(secret string) any {
+func redact(secret string) any {
 	if secret == "" {
 		return nil
 	}
-	return hidden{secret, "[redacted]"}
+	return redacted{secret, "[redacted]"}
 }
 
 // describe returns no fields for a nil record, and for the service's own bookkeeping.
@@ -94,7 +94,7 @@ func allFields(record any) (objectKey, fields) {
 func workloadFields(w *state.Workload) fields {
 	f := fields{"subscriptions": w.Subscriptions}
 	for _, setting := range model.WorkloadSettings() {
-		value := setting.Of(&w.Workload)
+		value := setting.Value(&w.Workload)
 		switch d := value.(type) {
 		case time.Duration:
 			value = d.Seconds()
@@ -155,15 +155,15 @@ func webhookFields(w *state.Webhook) fields {
 		return nil
 	}
 	f := fields{
-		"url": hidden{w.URL, origin(w.URL) + "/[redacted]"}, "format": string(w.Format),
+		"url": redacted{w.URL, origin(w.URL) + "/[redacted]"}, "format": string(w.Format),
 		"event_types": w.EventTypes, "groups": w.Groups, "description": w.Description, "enabled": w.Enabled,
-		"secret": hide(w.Secret), "routing_key": hide(w.RoutingKey), "old_secret_expires_at": w.OldSecretUntil,
+		"secret": redact(w.Secret), "routing_key": redact(w.RoutingKey), "old_secret_expires_at": w.OldSecretUntil,
 	}
 	if !w.Enabled && w.InUse() {
 		f["disabled_by_service"] = true
 	}
 	if w.Template != "" {
-		f["template"] = hide(w.Template)
+		f["template"] = redact(w.Template)
 	}
 	if w.RemindEvery > 0 {
 		f["remind_every_seconds"] = w.RemindEvery.Seconds()
@@ -172,7 +172,7 @@ func webhookFields(w *state.Webhook) fields {
 		f["concurrency"] = w.Concurrency
 	}
 	for name, value := range w.Headers {
-		f["headers."+name] = hide(value)
+		f["headers."+name] = redact(value)
 	}
 	return f
 }
@@ -196,7 +196,7 @@ func deliveryFields(r *state.Delivery) fields {
 func credentialFields(c *state.Credential) fields {
 	f := fields{
 		"name": c.Name, "scope": c.Scope, "groups": c.Groups, "instances": c.Instances, "rate_limit": c.RateLimit,
-		"created_at": c.CreatedAt, "expires_at": c.ExpiresAt, "secret": hide(c.Fingerprint),
+		"created_at": c.CreatedAt, "expires_at": c.ExpiresAt, "secret": redact(c.Fingerprint),
 		"group_patterns": c.GroupPatterns, "claims": c.Claims,
 	}
 	if c.RightsAddUp && c.Kind == "identity" {

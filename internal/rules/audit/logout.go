@@ -24,7 +24,7 @@ func LogOut(d *state.Draft, principal string, session state.Logout) {
 		r.Sessions = r.Sessions[1:]
 	}
 	d.PutLogouts(principal, &r)
-	for name, other := range d.Logouts.All() { // one is enough, because each logout adds at most one
+	for name, other := range d.Logouts.All() { // deleting one record is enough, because each logout adds at most one
 		if !slices.ContainsFunc(other.Sessions, lasts) {
 			d.PutLogouts(name, nil)
 			return

@@ -13,8 +13,8 @@ const recentAttempts = 3
 
 // doubtsForRetry counts two doubts of equal rank. In an outage each worker has one, so the load decides. They add up,
 // because in a new group every worker has just started.
-func doubtsForRetry(c *Choice, p *state.Peer) (doubts int) {
-	settled, recovered := c.calmTimes(p)
+func retryPenalty(c *Choice, p *state.Peer) (doubts int) {
+	settled, recovered := c.settleTimes(p)
 	// A worker that has only just started may be in a crash loop of its own.
 	if c.now.Before(settled) {
 		doubts++

@@ -10,13 +10,13 @@ import (
 
 const (
 	// CalmAfter is how long a worker without setbacks waits for work from balancing. Each setback doubles it.
-	CalmAfter   = 30 * time.Second
-	longestCalm = 10 * time.Minute
+	SettleTime    = 30 * time.Second
+	maxSettleTime = 10 * time.Minute
 	// An elective move is a setback if its run ends badly within experimentFor. The count lapses after setbacksFor.
 	experimentFor = 10 * time.Minute
 	setbacksFor   = time.Hour
 	// BetweenSteps is the longest time between the joins and drains of one rollout.
-	BetweenSteps = 2 * time.Minute
+	MaxRolloutPause = 2 * time.Minute
 )
 
 // BalanceWait returns why a whole group is not balanced now, or "". until is zero if only a change ends the wait.
@@ -25,10 +25,10 @@ func BalanceWait(s *state.State, now time.Time, group string) (words string, unt
 	if f == nil {
 		return "the group has no worker", time.Time{}
 	}
-	stepEnds := model.Later(f.JoinedAt, f.DrainedAt).Add(BetweenSteps)
+	stepEnds := model.Later(f.JoinedAt, f.DrainedAt).Add(MaxRolloutPause)
 	switch {
 	// In the middle of a rollout, the next drain would move the work again.
-	case s.Peers.MixedOpen(group) && now.Before(stepEnds):
+	case s.Peers.HasMixedAvailable(group) && now.Before(stepEnds):
 		return "versions are mixed, and a worker has just joined or left", stepEnds
 	// Limit how much work is interrupted at once.
 	case s.Placements.InTransition(group) >= max(1, s.Placements.CountIn(group, "")/10):
@@ -66,11 +66,11 @@ func (c *Choice) setbacks(p *state.Peer) (count int) {
 }
 
 // CalmAt returns the time from which balancing may give work to a worker, if nothing happens until then.
-func (c *Choice) CalmAt(p *state.Peer) time.Time { return model.Later(c.calmTimes(p)) }
+func (c *Choice) SettledAt(p *state.Peer) time.Time { return model.Later(c.settleTimes(p)) }
 
 // calmTimes returns when a worker has waited long enough after its start, and after its last setback.
-func (c *Choice) calmTimes(p *state.Peer) (settled, recovered time.Time) {
-	wait := failures.Doubled(CalmAfter, c.setbacks(p), longestCalm)
+func (c *Choice) settleTimes(p *state.Peer) (settled, recovered time.Time) {
+	wait := failures.Backoff(SettleTime, c.setbacks(p), maxSettleTime)
 	started := model.Later(model.Later(p.StartedAt, p.Since), p.UncordonedAt)
 	if p.Setback != nil {
 		recovered = p.Setback.At.Add(wait)
@@ -79,26 +79,26 @@ func (c *Choice) calmTimes(p *state.Peer) (settled, recovered time.Time) {
 }
 
 // worksAt returns when a worker's oldest run has lasted long enough to show that the worker can work.
-func (c *Choice) worksAt(p *state.Peer) (at time.Time, found bool) {
+func (c *Choice) provenWorkingAt(p *state.Peer) (at time.Time, found bool) {
 	since, found := c.Placements.ServingSince(p.Group, p.ID)
-	return since.Add(failures.MinProof), found
+	return since.Add(failures.MinHealthyRun), found
 }
 
-func (c *Choice) works(p *state.Peer) bool {
-	at, found := c.worksAt(p)
+func (c *Choice) isProvenWorking(p *state.Peer) bool {
+	at, found := c.provenWorkingAt(p)
 	return found && !c.now.Before(at)
 }
 
-func isNotCalm(c *Choice, p *state.Peer) bool { return c.now.Before(c.CalmAt(p)) }
+func isNotSettled(c *Choice, p *state.Peer) bool { return c.now.Before(c.SettledAt(p)) }
 
-func waitsOutSetback(c *Choice, p *state.Peer) bool { return c.setbacks(p) > 0 && isNotCalm(c, p) }
+func waitsAfterSetback(c *Choice, p *state.Peer) bool { return c.setbacks(p) > 0 && isNotSettled(c, p) }
 
-func triesItsFirst(c *Choice, p *state.Peer) bool {
-	return c.setbacks(p) > 0 && c.Placements.Count(p.Group, p.ID) > 0 && !c.works(p)
+func isTestingFirstSubscription(c *Choice, p *state.Peer) bool {
+	return c.setbacks(p) > 0 && c.Placements.Count(p.Group, p.ID) > 0 && !c.isProvenWorking(p)
 }
 
-func firstWorksAt(c *Choice, p *state.Peer) time.Time {
-	if at, found := c.worksAt(p); found {
+func firstRunProvenAt(c *Choice, p *state.Peer) time.Time {
+	if at, found := c.provenWorkingAt(p); found {
 		return at
 	}
 	return time.Time{}

@@ -52,9 +52,9 @@ type Choice struct {
 	// roomOn is a worker that counts as having room.
 	roomOn *state.Peer
 	// Again is the earliest time at which an objection lapses that has forbidden a worker, or zero.
-	Again time.Time
+	RecheckAt time.Time
 	// Judged, if set, counts the workers that the choice looks at.
-	Judged *int
+	Comparisons *int
 
 	// The other fields are read once, for all workers.
 	fleet        *state.Fleet
@@ -73,10 +73,10 @@ func For(s *state.State, now time.Time, x *state.Placement, purpose Purpose) *Ch
 	c.x = x
 	c.purpose = purpose
 	switch {
-	case purpose == ToTry: // its streak has ended on an old version, but a bad machine is still the least loaded
+	case purpose == ToTry:
 		c.attempts = x.BadRuns
-	case !x.Standing().NeedsSecondTry(): // or a fast rollout would chase it through all old workers, and never pause
-		c.attempts = x.Standing().Attempts()
+	case !x.FailureStatus().NeedsSecondTry():
+		c.attempts = x.FailureStatus().FailedAttempts()
 	}
 	c.trialEnds = trialUntil(s, now, x)
 	c.trialWaits = !c.trialEnds.IsZero() && s.Placements.LeastBlameAwaitingTrial(x.Group) < x.Blame()
@@ -87,7 +87,7 @@ func For(s *state.State, now time.Time, x *state.Placement, purpose Purpose) *Ch
 func InGroup(s *state.State, now time.Time, group string) *Choice {
 	return &Choice{
 		State: s, now: now, group: group, purpose: ToBalance, fleet: s.Fleets.Get(group),
-		rollout: rolloutOf(s, now, group), lostSetbacks: s.Peers.LostSetbacks(group, now.Add(-setbacksFor+1)),
+		rollout: rolloutOf(s, now, group), lostSetbacks: s.Peers.SetbacksOfStale(group, now.Add(-setbacksFor+1)),
 	}
 }
 
@@ -95,7 +95,7 @@ func InGroup(s *state.State, now time.Time, group string) *Choice {
 const maxObjections = 32
 
 // judgement says how well one worker suits the subscription.
-type judgement struct {
+type evaluation struct {
 	worker *state.Peer
 	// veto is the first objection that forbids the worker, or nil.
 	veto *objection
@@ -105,21 +105,21 @@ type judgement struct {
 	flawed bool
 }
 
-func (c *Choice) judge(p *state.Peer) judgement {
-	if c.Judged != nil {
-		*c.Judged++
+func (c *Choice) evaluate(p *state.Peer) evaluation {
+	if c.Comparisons != nil {
+		*c.Comparisons++
 	}
-	j := judgement{worker: p}
+	j := evaluation{worker: p}
 	tried := hasTriedVersion(c, p)
 	for i := range objections {
 		switch o := &objections[i]; {
 		case c.x == nil && !o.ofWorker, o.ofStreak && !tried:
 		case o.ranks&c.purpose != 0:
 			j.costs[i] = o.cost(c, p)
-			j.flawed = j.flawed || j.costs[i] > 0 && !c.isShared(o)
+			j.flawed = j.flawed || j.costs[i] > 0 && !c.appliesToRest(o)
 		case o.forbids&c.purpose != 0 && o.cost(c, p) > 0:
 			j.veto = o
-			c.noteEnd(o.end(c, p))
+			c.scheduleRecheck(o.expiresAt(c, p))
 			return j
 		}
 	}
@@ -128,17 +128,17 @@ func (c *Choice) judge(p *state.Peer) judgement {
 
 // isShared reports whether the next workers in a set of equivalent ones have an objection too. Without labels, such a
 // set has both versions of a rollout.
-func (c *Choice) isShared(o *objection) bool {
+func (c *Choice) appliesToRest(o *objection) bool {
 	return o.shared == byLoad || o.shared == byVersion && !c.rollout.Unlabelled()
 }
 
-func (c *Choice) noteEnd(end time.Time) {
-	if c.Again.IsZero() || !end.IsZero() && end.Before(c.Again) {
-		c.Again = end
+func (c *Choice) scheduleRecheck(end time.Time) {
+	if c.RecheckAt.IsZero() || !end.IsZero() && end.Before(c.RecheckAt) {
+		c.RecheckAt = end
 	}
 }
 
-func (j *judgement) compare(other *judgement) int {
+func (j *evaluation) compare(other *evaluation) int {
 	return cmp.Or(slices.Compare(j.costs[:], other.costs[:]), cmp.Compare(j.worker.ID, other.worker.ID))
 }
 
@@ -154,15 +154,15 @@ func (c *Choice) Best() *state.Peer {
 	if c.purpose&placing != 0 && (c.fleet == nil || c.Fleets.Gathering(c.x.Group)) {
 		return nil
 	}
-	var best, lightest judgement
+	var best, lightest evaluation
 	for equivalent := range c.Candidates(c.x.Group, c.x.Subscription) {
 		left := maxRanked
 		for p := range equivalent {
-			j := c.judge(p)
+			j := c.evaluate(p)
 			if !isOwner(c, p) && (lightest.worker == nil || load(c, p) < load(c, lightest.worker)) {
 				lightest = j
 			}
-			if j.veto != nil && c.isShared(j.veto) {
+			if j.veto != nil && c.appliesToRest(j.veto) {
 				break
 			}
 			if j.veto != nil {
@@ -178,13 +178,13 @@ func (c *Choice) Best() *state.Peer {
 		}
 	}
 	if best.worker != nil && lightest.worker != nil && load(c, lightest.worker) < load(c, best.worker) {
-		c.Reason = state.PassedOver(lightest.against(&best).words)
+		c.Reason = state.PassedOver(lightest.decisiveObjection(&best).words)
 	}
 	return best.worker
 }
 
 // Receiver returns the least loaded worker that no objection forbids, or nil.
-func (c *Choice) Receiver() *state.Peer {
+func (c *Choice) LeastLoadedAllowed() *state.Peer {
 	for p := range c.LeastLoaded(c.group) {
 		if c.Allows(p) {
 			return p
@@ -194,7 +194,7 @@ func (c *Choice) Receiver() *state.Peer {
 }
 
 // Allows reports whether no objection forbids a worker.
-func (c *Choice) Allows(p *state.Peer) bool { return c.judge(p).veto == nil }
+func (c *Choice) Allows(p *state.Peer) bool { return c.evaluate(p).veto == nil }
 
 // AllowsIfRoom is Allows for a worker that would first give up one of its subscriptions.
 func (c *Choice) AllowsIfRoom(p *state.Peer) bool {
@@ -205,8 +205,8 @@ func (c *Choice) AllowsIfRoom(p *state.Peer) bool {
 
 // Refusal returns the words of the objection that forbids a worker, such as "is full", or "".
 func (c *Choice) Refusal(p *state.Peer) string {
-	if veto := c.judge(p).veto; veto != nil {
-		return veto.say(c, p)
+	if veto := c.evaluate(p).veto; veto != nil {
+		return veto.describe(c, p)
 	}
 	return ""
 }

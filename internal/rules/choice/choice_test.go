@@ -154,9 +154,9 @@ func TestBest_JudgesOneWorkerOfAnOpenRangeWhateverElseTheyOffer(t *testing.T) {
 	g.PutOffer(offerOf("d"))
 	best := func(sub string) string {
 		c := For(&g.State, now, free(sub), ToRun)
-		c.Judged = new(int)
+		c.Comparisons = new(int)
 		to := c.Best()
-		assert.Equal(t, 1, *c.Judged)
+		assert.Equal(t, 1, *c.Comparisons)
 		return to.ID
 	}
 	assert.Equal(t, "d", best("inbox-d"))

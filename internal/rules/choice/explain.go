@@ -10,7 +10,7 @@ import (
 )
 
 // Standing is the result of a choice for one worker.
-type Standing struct {
+type WorkerRanking struct {
 	Worker *state.Peer
 	// Objection continues a sentence that begins with the worker. It is "" for the best worker. In a choice for the
 	// whole group, it is "" for each worker that can get work.
@@ -22,7 +22,7 @@ type Standing struct {
 }
 
 // against returns the objection that puts a worker behind the best one.
-func (j *judgement) against(best *judgement) *objection {
+func (j *evaluation) decisiveObjection(best *evaluation) *objection {
 	if j.veto != nil {
 		return j.veto
 	}
@@ -35,29 +35,29 @@ func (j *judgement) against(best *judgement) *objection {
 }
 
 // Explain judges every worker of the group that has not left, in the order of the choice.
-func (c *Choice) Explain() []Standing {
-	var all []judgement
+func (c *Choice) Explain() []WorkerRanking {
+	var all []evaluation
 	for _, p := range c.Peers.All(c.group) {
 		if p.Placed() || p.Placement != nil && p.Status == model.StatusStale {
-			all = append(all, c.judge(p))
+			all = append(all, c.evaluate(p))
 		}
 	}
-	slices.SortFunc(all, func(a, b judgement) int { return cmp.Or(a.class()-b.class(), a.compare(&b)) })
-	standings := make([]Standing, len(all))
+	slices.SortFunc(all, func(a, b evaluation) int { return cmp.Or(a.sortClass()-b.sortClass(), a.compare(&b)) })
+	standings := make([]WorkerRanking, len(all))
 	for i := range all {
 		j := &all[i]
-		standings[i] = Standing{Worker: j.worker, Forbids: j.veto != nil}
+		standings[i] = WorkerRanking{Worker: j.worker, Forbids: j.veto != nil}
 		if j.veto != nil || i > 0 && c.x != nil {
-			o := j.against(&all[0])
-			standings[i].Objection = o.say(c, j.worker)
-			standings[i].Until = o.end(c, j.worker)
+			o := j.decisiveObjection(&all[0])
+			standings[i].Objection = o.describe(c, j.worker)
+			standings[i].Until = o.expiresAt(c, j.worker)
 		}
 	}
 	return standings
 }
 
 // class sorts the allowed workers first, and those that are gone last.
-func (j *judgement) class() int {
+func (j *evaluation) sortClass() int {
 	switch {
 	case j.veto == nil:
 		return 0

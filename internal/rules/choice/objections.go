@@ -22,13 +22,13 @@ type objection struct {
 	// ofStreak is true if the objection holds only on a version that the streak has tried. Another one starts afresh.
 	ofStreak bool
 	// shared is set if the next workers in a set of equivalent ones have this objection too.
-	shared sharing
+	shared objectionScope
 }
 
-type sharing int
+type objectionScope int
 
 const (
-	byVersion sharing = iota + 1
+	byVersion objectionScope = iota + 1
 	byLoad
 )
 
@@ -37,97 +37,101 @@ const (
 //nolint:gochecknoglobals // it never changes
 var objections = []objection{
 	// What a worker cannot do.
-	{words: "is ", detail: status, ofWorker: true, forbids: always, cost: when(isGone)},
-	{words: "is cordoned", ofWorker: true, forbids: always, cost: when(isCordoned)},
-	{words: "is stuck", ofWorker: true, forbids: always, cost: when(isStuck)},
-	{words: "does not offer it", forbids: always, cost: when(lacksOffer)},
-	{words: "refuses it", detail: refusal, forbids: always, cost: when(refuses)},
-	{words: "is its owner", forbids: ToMove, cost: when(isOwner)},
+	{words: "is ", detail: statusDetail, ofWorker: true, forbids: always, cost: costIf(isGone)},
+	{words: "is cordoned", ofWorker: true, forbids: always, cost: costIf(isCordoned)},
+	{words: "is stuck", ofWorker: true, forbids: always, cost: costIf(isStuck)},
+	{words: "does not offer it", forbids: always, cost: costIf(lacksOffer)},
+	{words: "refuses it", detail: refusalDetail, forbids: always, cost: costIf(refuses)},
+	{words: "is its owner", forbids: ToMove, cost: costIf(isOwner)},
 	// A second run beside the one that hangs would help nobody.
 	{
 		words:   "still runs it after a forced handover",
-		forbids: ToMove | ToObey | ToTry | ToRetry | elective, ranks: ToRun, cost: when(hangs),
+		forbids: ToMove | ToObey | ToTry | ToRetry | elective, ranks: ToRun, cost: costIf(stillRunsAfterForce),
 	},
-	{words: "is full", forbids: always, cost: when(isFull)},
+	{words: "is full", forbids: always, cost: costIf(isFull)},
 
 	// The trial of a crash's suspects.
 	{
 		words: "first tries the subscriptions that are less suspected of a crash", ofStreak: true,
-		forbids: ToRun, cost: when(waitsForLessSuspected), ends: trialEnds,
+		forbids: ToRun, cost: costIf(waitsForLessSuspected), ends: trialEnds,
 	},
 	// Suspects that share a worker cannot be told apart if it crashes again.
 	{
 		words: "runs enough suspects of a crash", ofStreak: true,
-		forbids: placing, cost: when(hasEnoughSuspects), ends: trialEnds,
+		forbids: placing, cost: costIf(hasEnoughSuspects), ends: trialEnds,
 	},
 
 	// Versions. Each row that outranks an untried version forbids ToRetry, or a wait would end for a run elsewhere.
-	{words: "runs an old version", shared: byVersion, forbids: ToTry, cost: when(runsOldVersion)},
+	{words: "runs an old version", shared: byVersion, forbids: ToTry, cost: costIf(runsOldVersion)},
 	{
 		words: "runs a version whose failures have paused its rollout", shared: byVersion,
-		forbids: ToRetry, ranks: placing, cost: when(runsPausedVersion),
+		forbids: ToRetry, ranks: placing, cost: costIf(runsPausedVersion),
 	},
 	// Balancing is optional, so it must not expose more work to a doubtful version.
 	{
 		words: "runs a new version on which runs have failed", shared: byVersion, ofWorker: true,
-		forbids: ToBalance, cost: when(runsMarkedVersion),
+		forbids: ToBalance, cost: costIf(runsVersionWithFailures),
 	},
 	{
 		words: "runs a version on which several have failed", shared: byVersion,
-		forbids: ToMakeRoom, cost: when(failsOthersToo),
+		forbids: ToMakeRoom, cost: costIf(failsOthersToo),
 	},
 	// Otherwise the first new worker would get all the work of the first workers that leave.
 	{
 		words: "has twice its share during a rollout", shared: byLoad,
-		forbids: ToRetry, ranks: placing, cost: when(hasTwiceItsShare),
+		forbids: ToRetry, ranks: placing, cost: costIf(hasTwiceItsShare),
 	},
 	// Trying both versions is what tells a bad version from an outage.
 	{
 		words: "runs a version on which it has just failed", shared: byVersion,
-		forbids: ToRetry, ranks: placing, cost: when(hasTriedVersion),
+		forbids: ToRetry, ranks: placing, cost: costIf(hasTriedVersion),
 	},
-	{words: "runs the version on which it has marks", forbids: ToSwap, cost: when(keepsItFromOldVersion)},
+	{words: "runs the version on which it has marks", forbids: ToSwap, cost: costIf(keepsItFromOldVersion)},
 
 	// Bad runs on the worker.
 	{
 		words: "has just started, or has had recent bad runs", ofStreak: true,
-		ranks: placing | ToTry, cost: doubtsForRetry,
+		ranks: placing | ToTry, cost: retryPenalty,
 	},
 	// It comes before "has just started", which is the same wait, so that Explain names the cause.
 	{
 		words: "waits after a move to it ended badly", ofWorker: true,
-		forbids: elective, cost: when(waitsOutSetback), ends: (*Choice).CalmAt,
+		forbids: elective, cost: costIf(waitsAfterSetback), ends: (*Choice).SettledAt,
 	},
 	{
 		words: "has just started", ofWorker: true,
-		forbids: ToBalance, cost: when(isNotCalm), ends: (*Choice).CalmAt,
+		forbids: ToBalance, cost: costIf(isNotSettled), ends: (*Choice).SettledAt,
 	},
 	{
 		words: "tries one subscription first, after a move to it ended badly", ofWorker: true,
-		forbids: elective, cost: when(triesItsFirst), ends: firstWorksAt,
+		forbids: elective, cost: costIf(isTestingFirstSubscription), ends: firstRunProvenAt,
 	},
 
-	// The usual day.
-	// Work that goes to the new version at once has to move only once.
-	{words: "runs the version that is being replaced", shared: byVersion, ranks: placing, cost: when(isBeingReplaced)},
+	// These decide when nothing has failed. Work that goes straight to the new version has to move only once.
+	{
+		words:  "runs the version that is being replaced",
+		shared: byVersion,
+		ranks:  placing,
+		cost:   costIf(isBeingReplaced),
+	},
 	{words: "has more load", shared: byLoad, ofWorker: true, ranks: always, cost: load},
 }
 
-func (o *objection) say(c *Choice, p *state.Peer) string {
+func (o *objection) describe(c *Choice, p *state.Peer) string {
 	if o.detail != nil {
 		return o.words + o.detail(c, p)
 	}
 	return o.words
 }
 
-func (o *objection) end(c *Choice, p *state.Peer) time.Time {
+func (o *objection) expiresAt(c *Choice, p *state.Peer) time.Time {
 	if o.ends != nil {
 		return o.ends(c, p)
 	}
 	return time.Time{}
 }
 
-func when(holds func(*Choice, *state.Peer) bool) func(*Choice, *state.Peer) int {
+func costIf(holds func(*Choice, *state.Peer) bool) func(*Choice, *state.Peer) int {
 	return func(c *Choice, p *state.Peer) int {
 		if holds(c, p) {
 			return 1
@@ -136,10 +140,10 @@ func when(holds func(*Choice, *state.Peer) bool) func(*Choice, *state.Peer) int 
 	}
 }
 
-func status(_ *Choice, p *state.Peer) string   { return string(p.Status) }
-func isGone(_ *Choice, p *state.Peer) bool     { return p.Gone() }
-func isCordoned(_ *Choice, p *state.Peer) bool { return p.Cordoned() }
-func isStuck(_ *Choice, p *state.Peer) bool    { return p.Stuck != nil }
-func isOwner(c *Choice, p *state.Peer) bool    { return p.ID == c.x.Owner.ID }
-func hangs(c *Choice, p *state.Peer) bool      { return c.x.HangsOn(p) }
-func load(c *Choice, p *state.Peer) int        { return c.Placements.Load(p.Group, p.ID) }
+func statusDetail(_ *Choice, p *state.Peer) string      { return string(p.Status) }
+func isGone(_ *Choice, p *state.Peer) bool              { return p.Gone() }
+func isCordoned(_ *Choice, p *state.Peer) bool          { return p.Cordoned() }
+func isStuck(_ *Choice, p *state.Peer) bool             { return p.Stuck != nil }
+func isOwner(c *Choice, p *state.Peer) bool             { return p.ID == c.x.Owner.ID }
+func stillRunsAfterForce(c *Choice, p *state.Peer) bool { return c.x.HangsOn(p) }
+func load(c *Choice, p *state.Peer) int                 { return c.Placements.Load(p.Group, p.ID) }

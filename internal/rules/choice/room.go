@@ -33,7 +33,9 @@ func refuses(c *Choice, p *state.Peer) bool {
 	return found
 }
 
-func refusal(c *Choice, p *state.Peer) string { return ": " + p.Placement.Refusals[c.x.Subscription] }
+func refusalDetail(c *Choice, p *state.Peer) string {
+	return ": " + p.Placement.Refusals[c.x.Subscription]
+}
 
 // isFull counts the subscriptions that the worker is still stopping too. The worker's list must also stay within the
 // size limits of a heartbeat.
@@ -43,10 +45,10 @@ func isFull(c *Choice, p *state.Peer) bool {
 	}
 	count := c.Placements.Count(p.Group, p.ID)
 	if c.x.Next == p.ID {
-		count-- // it already includes this subscription
+		count-- // the count already includes this subscription
 	}
 	names, bytes := c.Placements.ListSize(p.Group, p.ID)
-	if c.x.Preparer() == p.ID { // likewise
+	if c.x.Preparer() == p.ID { // the list already includes this subscription
 		names--
 		bytes -= len(c.x.Subscription)
 	}

@@ -25,7 +25,7 @@ func trialUntil(s *state.State, now time.Time, x *state.Placement) time.Time {
 		return time.Time{}
 	}
 	// A trial must end, or an outage that crashes every worker would hold its suspects back for good.
-	quiet := trialProofs * x.Proof()
+	quiet := trialProofs * x.TimeToProveHealthy()
 	crashed, found := s.Placements.FirstCrashAfter(x.Group, now.Add(-quiet))
 	if !found {
 		return time.Time{}
@@ -42,7 +42,7 @@ func hasEnoughSuspects(c *Choice, p *state.Peer) bool {
 	if c.trialEnds.IsZero() {
 		return false
 	}
-	others := c.Placements.TrialOn(p.Group, p.ID)
+	others := c.Placements.BlameOn(p.Group, p.ID)
 	if c.x.Next == p.ID {
 		others -= c.x.Blame()
 	}

@@ -26,18 +26,23 @@ func rolloutOf(s *state.State, now time.Time, group string) rollout {
 		return r
 	}
 	// After an undo, prefer the old version even if the new one has only stalled, which leaves no marks.
-	r.undone = now.Before(r.UndoneAt.Add(undoneFor)) && s.Peers.AnyOld(r.Rollout)
-	r.marked = s.Placements.AnyMarks(r.Rollout, failures.Marked) && s.Peers.AnyOld(r.Rollout)
-	r.paused = r.marked && s.Placements.AnyMarks(r.Rollout, failures.Pausing)
+	r.undone = now.Before(r.UndoneAt.Add(undoneFor)) && s.Peers.AnyOnOldVersion(r.Rollout)
+	r.marked = s.Placements.AnyVersionFailures(r.Rollout, failures.Marked) && s.Peers.AnyOnOldVersion(r.Rollout)
+	r.paused = r.marked && s.Placements.AnyVersionFailures(r.Rollout, failures.Pausing)
 	return r
 }
 
-func runsPausedVersion(c *Choice, p *state.Peer) bool { return c.rollout.paused && c.rollout.Has(p) }
-func runsMarkedVersion(c *Choice, p *state.Peer) bool { return c.rollout.marked && c.rollout.Has(p) }
-func runsOldVersion(c *Choice, p *state.Peer) bool    { return !c.rollout.Has(p) }
+func runsPausedVersion(c *Choice, p *state.Peer) bool {
+	return c.rollout.paused && c.rollout.OnNewVersion(p)
+}
+
+func runsVersionWithFailures(c *Choice, p *state.Peer) bool {
+	return c.rollout.marked && c.rollout.OnNewVersion(p)
+}
+func runsOldVersion(c *Choice, p *state.Peer) bool { return !c.rollout.OnNewVersion(p) }
 
 func isBeingReplaced(c *Choice, p *state.Peer) bool {
-	return c.rollout.Rollout != nil && len(c.attempts) == 0 && c.rollout.Has(p) == c.rollout.undone
+	return c.rollout.Rollout != nil && len(c.attempts) == 0 && c.rollout.OnNewVersion(p) == c.rollout.undone
 }
 
 func hasTwiceItsShare(c *Choice, p *state.Peer) bool {
@@ -45,13 +50,13 @@ func hasTwiceItsShare(c *Choice, p *state.Peer) bool {
 		return false
 	}
 	// The share is the mean load if all subscriptions run, rounded up to whole subscriptions.
-	share := (c.Placements.Weight(c.group)-1)/state.AverageWeight/c.Peers.Sharing(c.group) + 1
+	share := (c.Placements.Weight(c.group)-1)/state.AverageWeight/c.Peers.CountSharingLoad(c.group) + 1
 	return load(c, p) >= 2*share*state.AverageWeight
 }
 
 func hasTriedVersion(c *Choice, p *state.Peer) bool {
 	return slices.ContainsFunc(c.attempts, func(run failures.BadRun) bool {
-		if c.rollout.Unlabelled() && c.rollout.Has(p) != c.rollout.Includes(run.Version, run.StartedAt) {
+		if c.rollout.Unlabelled() && c.rollout.OnNewVersion(p) != c.rollout.Includes(run.Version, run.StartedAt) {
 			return false
 		}
 		return run.Version == p.Version()
@@ -60,23 +65,23 @@ func hasTriedVersion(c *Choice, p *state.Peer) bool {
 
 // failsOthersToo is false for a single marked subscription, which may be a broken tenant.
 func failsOthersToo(c *Choice, p *state.Peer) bool {
-	return runsMarkedVersion(c, p) && c.Placements.MarkedIn(c.rollout.Rollout) > 1
+	return runsVersionWithFailures(c, p) && c.Placements.CountMarkedIn(c.rollout.Rollout) > 1
 }
 
 // keepsItFromOldVersion makes a full old worker give up a place. Only a run there can show that the new version is not
 // the cause.
 func keepsItFromOldVersion(c *Choice, p *state.Peer) bool {
-	return c.x.Marks != nil && runsMarkedVersion(c, p)
+	return c.x.VersionFailures != nil && runsVersionWithFailures(c, p)
 }
 
 // VersionFailing reports whether a worker must be unready, so that its rollout pauses.
 func VersionFailing(s *state.State, p *state.Peer) bool {
 	r := s.Rollouts.Current(p.Group)
-	x := s.Placements.FirstWithMarks(r, failures.Pausing)
-	if x == nil || !r.Has(p) || !s.Peers.AnyOld(r) {
+	x := s.Placements.FirstWithVersionFailures(r, failures.Pausing)
+	if x == nil || !r.OnNewVersion(p) || !s.Peers.AnyOnOldVersion(r) {
 		return false
 	}
 	// Without labels, a process that started after the last failure may be the rollback.
-	mayBeTheUndo := r.Unlabelled() && p.FirstSeen.After(x.Marks.Last())
+	mayBeTheUndo := r.Unlabelled() && p.FirstSeen.After(x.VersionFailures.Last())
 	return !mayBeTheUndo
 }

@@ -132,9 +132,9 @@ func endElection(
 
 // EndInheritedTerm expires a worker's lease on an election, if an earlier coordsvc leader granted that lease. The
 // worker must then acquire the election again, and gets a higher epoch.
-func EndInheritedTerm(d *state.Draft, k model.ElectionKey, identity string) {
+func ExpireInheritedLease(d *state.Draft, k model.ElectionKey, identity string) {
 	e := d.Elections.Get(state.Name(k.Group, k.Name))
-	if e.Active() && e.Identity == identity && d.Terms.Inherited(e.Epoch) {
+	if e.Active() && e.Identity == identity && d.Terms.IsFromEarlierTerm(e.Epoch) {
 		endElection(d, e, model.ElectionExpired, time.Time{})
 	}
 }

@@ -10,7 +10,7 @@ import (
 )
 
 // command writes a command line that a person can paste.
-func command(name string, args ...string) string {
+func shellCommand(name string, args ...string) string {
 	words := []string{"coordsvc", name}
 	for _, arg := range args {
 		words = append(words, spelling.ShellWord(arg))
@@ -22,19 +22,19 @@ func command(name string, args ...string) string {
 func usualAdvice(alarm model.EventType, group string) string {
 	switch alarm { //nolint:exhaustive // the causes of the others say what to do
 	case model.EventSubscriptionUnserved:
-		return command("workload show", group) + " gives the reason for each subscription."
+		return shellCommand("workload show", group) + " gives the reason for each subscription."
 	case model.EventRolloutFailing:
 		return "Roll that version back."
 	case model.EventSubscriptionStalled:
-		return "Read the log of the worker that " + command("workload show", group) + " names."
+		return "Read the log of the worker that " + shellCommand("workload show", group) + " names."
 	case model.EventSubscriptionConflict:
 		return "Stop one of the workers. If they are meant to share the work, as consumers of one queue do, run " +
-			command("workload set", group, "shared_subscriptions=true") + "."
+			shellCommand("workload set", group, "shared_subscriptions=true") + "."
 	case model.EventBusUnavailable:
 		return "Check the broker, and the network to it."
 	case model.EventSubscriptionStuck:
 		return "Read that worker's log, and restart it if it hangs. If its work may take this long, raise the limit, " +
-			"as in " + command("workload set", group, "stuck_after=1h") + "."
+			"as in " + shellCommand("workload set", group, "stuck_after=1h") + "."
 	case model.EventSubscriptionOverdue:
 		return "Kill that process, or let it finish. If its drains usually take this long, raise its drain_timeout_seconds."
 	}
@@ -42,26 +42,27 @@ func usualAdvice(alarm model.EventType, group string) string {
 }
 
 // addRivals names the workers of the oldest conflict.
-func (t *Trouble) addRivals(s *state.State, group string) {
+func (t *Problem) describeConflict(s *state.State, group string) {
 	for _, c := range s.Conflicts.Announced(group).First(1) {
 		rivals := s.Peers.Serving(group, c.Subscription)
 		switch first := rivals.First(2); {
 		case rivals.Len == 2:
-			t.Cause = short(first[0].ID) + " and " + short(first[1].ID) + " both report " + short(c.Subscription)
+			t.Cause = shortName(first[0].ID) + " and " + shortName(first[1].ID) +
+				" both report " + shortName(c.Subscription)
 		case rivals.Len > 2:
-			t.Cause = short(first[0].ID) + " and " + spelling.Grouped(rivals.Len-1) + " more workers report " +
-				short(c.Subscription)
+			t.Cause = shortName(first[0].ID) + " and " + spelling.WithCommas(rivals.Len-1) + " more workers report " +
+				shortName(c.Subscription)
 		}
 	}
 }
 
 // addHeldUpWorker says since when the newest stuck or overdue worker has had its problem.
-func (t *Trouble) addHeldUpWorker(s *state.State, now time.Time, group string) {
+func (t *Problem) describeStuckOrOverdue(s *state.State, now time.Time, group string) {
 	for _, a := range s.PeerAlarms.NewestRaised(group, t.Event, 1) {
 		age := spelling.Age(now.Sub(a.Since))
-		t.Cause = short(a.InstanceID) + " has work in flight, and has made no progress for " + age
+		t.Cause = shortName(a.InstanceID) + " has work in flight, and has made no progress for " + age
 		if t.Event == model.EventSubscriptionOverdue {
-			t.Cause = short(a.InstanceID) + " still reports work, " + age + " after its drain's deadline"
+			t.Cause = shortName(a.InstanceID) + " still reports work, " + age + " after its drain's deadline"
 		}
 	}
 }

@@ -28,11 +28,12 @@ func causeOf(s *state.State, x *state.Placement, status *Status) string {
 		return "the owner finishes the running step"
 	case status.State == Stopping:
 		return "the owner is stopping"
-	case obstacle == "no_room" && s.Peers.Places(x.Group) > 0 && s.Placements.Owned(x.Group) >= s.Peers.Places(x.Group):
+	case obstacle == "no_room" && s.Peers.TotalCapacity(x.Group) > 0 &&
+		s.Placements.Owned(x.Group) >= s.Peers.TotalCapacity(x.Group):
 		return "all workers are full, at their capacity or at the service's --max-subscriptions"
 	}
 	cause := causeOfObstacle(status.Obstacle)
-	if held := heldBeforeOverload(s, x); held > 0 && cause == crashes {
+	if held := loadBeforeOverload(s, x); held > 0 && cause == crashes {
 		return fmt.Sprintf("%s; if they are overloaded, set their capacity: %d subscriptions each held before",
 			crashes, held)
 	}
@@ -41,9 +42,9 @@ func causeOf(s *state.State, x *state.Placement, status *Status) string {
 
 // heldBeforeOverload returns 0 unless different workers have crashed with a subscription, one of them under more load
 // than before, and neither a subscription nor a version stands out.
-func heldBeforeOverload(s *state.State, x *state.Placement) int {
+func loadBeforeOverload(s *state.State, x *state.Placement) int {
 	last := x.LastOfStreak()
-	if last == nil || last.Failed || x.Marks != nil {
+	if last == nil || last.Failed || x.VersionFailures != nil {
 		return 0
 	}
 	// Under overload, a trial also ends with one suspect. But then the others stay down too.

@@ -11,38 +11,38 @@ import (
 
 // addCrashLoops words the part of the orphans' alarm that is about crash loops. That work runs between its crashes, so
 // it is not called orphaned.
-func (t *Trouble) addCrashLoops(s *state.State, now time.Time, group string) {
+func (t *Problem) describeCrashLoops(s *state.State, now time.Time, group string) {
 	loops := s.Crashes.Loops(group)
 	loop := s.Crashes.Of(group, state.AnyWork)
 	switch {
 	case loops.Len >= t.Count:
 		loop = loops.First(1)[0]
-		t.What = count(t.Count, "subscription") + " " + model.WordCrashLoop
+		t.What = countWithVerb(t.Count, "subscription") + " " + model.WordCrashLoop
 		t.NoticedSlowly = true
 	case loops.Len > 0:
 		loop = loops.First(1)[0]
-		t.What = count(t.Count, "subscription") + " " + model.WordWithoutWorker + " or " + model.WordCrashLoop
-	case loop.Loops():
+		t.What = countWithVerb(t.Count, "subscription") + " " + model.WordWithoutWorker + " or " + model.WordCrashLoop
+	case loop.IsLoop():
 		t.What = "new workers are in a crash loop"
 		t.NoticedSlowly = true
 	default:
-		t.addBadRollout(s, now, group)
+		t.describeBadRollout(s, now, group)
 		return
 	}
 	t.Cause = loop.Sentence()
-	t.Advice = "Read the log of " + short(loop.Last.ID) + ". If its version is new, roll it back."
+	t.Advice = "Read the log of " + shortName(loop.Last.ID) + ". If its version is new, roll it back."
 	version := loop.Last.Version
 	r := s.WatchedRollouts.Newest(group)
 	switch {
 	case r != nil && r.Version == version && r.End == "":
 		j := peers.JudgeRollout(s, r, now)
-		t.Cause = j.String() + "; " + deployed(r, now)
+		t.Cause = j.String() + "; " + describeDeployAge(r, now)
 		if j.Outlook == model.OutlookRolledBack {
 			t.Advice = "The alarm ends when the old workers have run for a minute."
 		}
 		t.Rollout = r.Number
 	case r != nil && r.Version == version:
-		t.Cause += "; " + deployed(r, now)
+		t.Cause += "; " + describeDeployAge(r, now)
 		t.Rollout = r.Number
 	case version != "":
 		t.Cause += ", with version " + version
@@ -50,7 +50,7 @@ func (t *Trouble) addCrashLoops(s *state.State, now time.Time, group string) {
 }
 
 // addBadRollout names a rollout whose workers crash or have vanished, because that is why no worker takes over.
-func (t *Trouble) addBadRollout(s *state.State, now time.Time, group string) {
+func (t *Problem) describeBadRollout(s *state.State, now time.Time, group string) {
 	r := s.WatchedRollouts.Current(group)
 	if r == nil {
 		return
@@ -62,6 +62,6 @@ func (t *Trouble) addBadRollout(s *state.State, now time.Time, group string) {
 	}
 }
 
-func deployed(r *state.Rollout, now time.Time) string {
+func describeDeployAge(r *state.Rollout, now time.Time) string {
 	return versionOf(r) + " was deployed " + spelling.Age(now.Sub(r.BeganAt)) + " ago"
 }

@@ -16,7 +16,7 @@ import (
 // nameBytes limits a user's name in a sentence.
 const nameBytes = 80
 
-func short(name string) string { return spelling.Shorten(name, nameBytes) }
+func shortName(name string) string { return spelling.Shorten(name, nameBytes) }
 
 // departure is a worker that has left watched work behind.
 type departure struct {
@@ -27,7 +27,7 @@ type departure struct {
 }
 
 func departureOf(p *state.Peer, sub string) (_ departure, found bool) {
-	if !p.ChoosesItsWork() || p.Episode.Find(sub) == nil {
+	if !p.IsWatched() || p.Episode.Find(sub) == nil {
 		return departure{}, false
 	}
 	d := departure{OrphanRef: p.RefTo(p.Episode.Find(sub))}
@@ -48,11 +48,11 @@ func departuresOf(s *state.State, group string, alarm model.EventType) (all []de
 		}
 	}
 	if alarm == model.EventSubscriptionUnserved {
-		for _, x := range s.Placements.Select(group, state.Unserved).First(sampled) {
+		for _, x := range s.Placements.Select(group, state.Unserved).First(maxSampled) {
 			add(s.Peers.OrphanOwner(group, x.Subscription), x.Subscription)
 		}
 	}
-	for _, a := range s.PeerAlarms.NewestRaised(group, alarm, sampled) {
+	for _, a := range s.PeerAlarms.NewestRaised(group, alarm, maxSampled) {
 		if len(a.Subscriptions) > 0 {
 			add(s.Peers.LookUp(group, a.InstanceID), a.Subscriptions[0])
 		}
@@ -68,7 +68,7 @@ func (d *departure) hasFinished() bool {
 }
 
 // how is the verb of a sentence about the departure.
-func (d *departure) how() string {
+func (d *departure) verbPhrase() string {
 	switch p := d.Peer; {
 	case d.Absence() != nil:
 		return "restarted without resuming its work"
@@ -76,7 +76,7 @@ func (d *departure) how() string {
 		return "stopped reporting its work"
 	case p.TimedOut():
 		return "stopped sending heartbeats"
-	case p.Failed():
+	case p.AnnouncedFailure():
 		return "announced a failure"
 	case p.Drain == nil || !p.WorkFinished:
 		return "announced its shutdown and stopped working"
@@ -90,23 +90,23 @@ func (d *departure) how() string {
 // empty.
 func describeDepartures(s *state.State, now time.Time, all []departure) string {
 	newest := &all[0]
-	text := short(newest.InstanceID)
+	text := shortName(newest.InstanceID)
 	if version := cmp.Or(newest.Episode.Version, newest.Peer.Version()); version != "" {
-		text += " (version " + short(version) + ")"
+		text += " (version " + shortName(version) + ")"
 	}
-	text += " " + newest.how() + " " + spelling.Age(now.Sub(newest.at)) + " ago"
+	text += " " + newest.verbPhrase() + " " + spelling.Age(now.Sub(newest.at)) + " ago"
 	others := all[1:]
 	if len(others) == 0 {
 		return text
 	}
-	more := spelling.Grouped(len(others)) + " more workers"
+	more := spelling.WithCommas(len(others)) + " more workers"
 	switch {
 	case len(others) == 1:
-		more = short(others[0].InstanceID)
-	case len(all) == sampled:
+		more = shortName(others[0].InstanceID)
+	case len(all) == maxSampled:
 		more = "at least " + more
 	}
-	if slices.ContainsFunc(others, func(d departure) bool { return d.how() != newest.how() }) {
+	if slices.ContainsFunc(others, func(d departure) bool { return d.verbPhrase() != newest.verbPhrase() }) {
 		text += ", after " + more + " had left"
 	} else {
 		text += ", like " + more
@@ -130,7 +130,7 @@ func commonLabels(s *state.State, lost []departure) (labels []string) {
 			continue
 		}
 		if n := s.Peers.Select(first.Group, key, value, isHealthy).Len; n < healthy {
-			label := short(key + "=" + value)
+			label := shortName(key + "=" + value)
 			alike[label] = n
 			labels = append(labels, label)
 		}
@@ -140,7 +140,7 @@ func commonLabels(s *state.State, lost []departure) (labels []string) {
 }
 
 // addDepartures words the cause of watched work that has no worker.
-func (t *Trouble) addDepartures(s *state.State, now time.Time, group string) {
+func (t *Problem) describeMissingWorkers(s *state.State, now time.Time, group string) {
 	all := departuresOf(s, group, t.Event)
 	if len(all) == 0 {
 		return
@@ -154,10 +154,11 @@ func (t *Trouble) addDepartures(s *state.State, now time.Time, group string) {
 		t.Advice = "Start a worker for this work, or remove the work from the workload."
 	case t.Count > 1:
 		t.Advice = "Start a worker for this work. If the work is no longer needed, list it with " +
-			command("orphans", group) + ", and pass its names to " + command("orphans dismiss --group", group) + "."
+			shellCommand("orphans", group) + ", and pass its names to " +
+			shellCommand("orphans dismiss --group", group) + "."
 	default:
 		t.Advice = "Start a worker for this work. If the work is no longer needed, run " +
-			command("orphans dismiss --group", group, all[0].Subscription) + "."
+			shellCommand("orphans dismiss --group", group, all[0].Subscription) + "."
 	}
 }
 
@@ -170,10 +171,10 @@ func adviceAfterFinish(alertAfter, age time.Duration, group string, declared boo
 		return "If this is a job, its next run is overdue, so check its scheduler. Otherwise, start a worker."
 	}
 	advice := "Start a worker, unless this is intended. For a job, set alert_after above its period, such as " +
-		command("workload set", group, "alert_after=90m") + " for an hourly one."
+		shellCommand("workload set", group, "alert_after=90m") + " for an hourly one."
 	if declared {
 		return advice + " If the work is no longer needed, remove it from the workload."
 	}
 	return advice + " If work may go away at any time, as in a scale-down, run " +
-		command("workload set", group, fmt.Sprintf("dismiss_after=%.0fs", alertAfter.Seconds())) + "."
+		shellCommand("workload set", group, fmt.Sprintf("dismiss_after=%.0fs", alertAfter.Seconds())) + "."
 }

@@ -47,7 +47,7 @@ type Group struct {
 	// Working and Total are those of Tally.
 	Working, Total int
 	Tally          state.Tally
-	Troubles       []Trouble
+	Problems       []Problem
 	Late           LateSteps
 }
 
@@ -56,34 +56,34 @@ func (g *Group) Running() int { return g.Working - g.Tally[state.RowHandingOver]
 
 // OfGroup returns a group's health.
 func OfGroup(s *state.State, now time.Time, group string) Group {
-	g := Group{Troubles: troublesOf(s, now, group), Late: lateStepsOf(s, now, group), Tally: s.Tally(group)}
+	g := Group{Problems: problemsOf(s, now, group), Late: lateStepsOf(s, now, group), Tally: s.Tally(group)}
 	g.Working = g.Tally.Working()
 	g.Total = g.Tally.Total()
-	if len(g.Troubles) > 0 {
-		g.judgeTroubles(hasLostItsWorkers(s, group) || s.Crashes.Of(group, state.AnyWork).Loops())
+	if len(g.Problems) > 0 {
+		g.applyProblems(hasLostItsWorkers(s, group) || s.Crashes.Of(group, state.AnyWork).IsLoop())
 		return g
 	}
 	g.Level = Changing
-	changes := changesOf(s, now, group)
+	changes := describeChanges(s, now, group)
 	if g.Late.Count > 0 {
-		changes = append(changes, g.Late.Qualifier()+count(g.Late.Count, "step")+" late")
+		changes = append(changes, g.Late.CountPrefix()+countWithVerb(g.Late.Count, "step")+" late")
 	}
 	g.Reason = strings.Join(changes, "; ")
 	if g.Reason == "" {
 		g.Level = Fine
-		g.Reason = calmOf(&g, g.Tally[state.RowPaused])
+		g.Reason = describeFine(&g, g.Tally[state.RowPaused])
 	}
 	return g
 }
 
-func (g *Group) judgeTroubles(lostItsWorkers bool) {
+func (g *Group) applyProblems(lostItsWorkers bool) {
 	g.Level = Degraded
 	if g.Working == 0 && (g.Total > 0 || lostItsWorkers) {
 		g.Level = Down
 	}
-	g.Since = g.Troubles[0].Since
-	reasons := []string{g.Troubles[0].String()}
-	for _, t := range g.Troubles[1:] {
+	g.Since = g.Problems[0].Since
+	reasons := []string{g.Problems[0].String()}
+	for _, t := range g.Problems[1:] {
 		g.Since = model.Earlier(g.Since, t.Since)
 		reasons = append(reasons, t.What)
 	}
@@ -91,11 +91,11 @@ func (g *Group) judgeTroubles(lostItsWorkers bool) {
 }
 
 // changesOf returns the phrases for what goes on in a group without a Trouble.
-func changesOf(s *state.State, now time.Time, group string) (changes []string) {
-	if n := s.Unheard(group); n > 0 {
-		changes = append(changes, count(n, "worker")+" not heard, because the bus is unavailable")
+func describeChanges(s *state.State, now time.Time, group string) (changes []string) {
+	if n := s.CountUnreachableOverBus(group); n > 0 {
+		changes = append(changes, countWithVerb(n, "worker")+" not heard, because the bus is unavailable")
 	}
-	if r := s.Rollouts.Current(group); s.Placements.AnyMarks(r, failures.Pausing) {
+	if r := s.Rollouts.Current(group); s.Placements.AnyVersionFailures(r, failures.Pausing) {
 		changes = append(changes, "runs fail on "+versionOf(r)+", so its rollout is paused")
 	} else if r != nil {
 		changes = append(changes, versionOf(r)+" is rolling out")
@@ -107,31 +107,34 @@ func changesOf(s *state.State, now time.Time, group string) (changes []string) {
 	}
 	leaving := s.Peers.CountWithStatus(group, model.StatusDraining) + s.Peers.Overdue(group)
 	if leaving > 0 {
-		changes = append(changes, count(leaving, "worker")+" draining")
+		changes = append(changes, countWithVerb(leaving, "worker")+" draining")
 	}
 	missing := s.Placements.Select(group, state.Missing)
 	for _, x := range missing.From("") {
 		if first := OfPlacement(s, now, x); first.State != Stopping || first.StopsLate {
-			return append(changes, count(missing.Len, "subscription")+" "+model.WordWithoutWorker+": "+first.Cause)
+			return append(
+				changes,
+				countWithVerb(missing.Len, "subscription")+" "+model.WordWithoutWorker+": "+first.Cause,
+			)
 		}
-		return append(changes, count(missing.Len, "subscription")+" "+model.WordHandingOver)
+		return append(changes, countWithVerb(missing.Len, "subscription")+" "+model.WordHandingOver)
 	}
 	// A placed worker's orphan has no row if the store has lost its member.
 	if n := cmp.Or(s.UndeclaredTally(group).Missing(), stoppedOrphans(s, group).Len); n > 0 {
-		changes = append(changes, count(n, "subscription")+" "+model.WordWithoutWorker)
+		changes = append(changes, countWithVerb(n, "subscription")+" "+model.WordWithoutWorker)
 	}
 	if n := s.Placements.InTransition(group); n > 0 {
-		changes = append(changes, count(n, "subscription")+" "+model.WordHandingOver)
+		changes = append(changes, countWithVerb(n, "subscription")+" "+model.WordHandingOver)
 	}
 	return changes
 }
 
-func calmOf(g *Group, paused int) string {
+func describeFine(g *Group, paused int) string {
 	switch {
 	case paused > 0:
-		return count(paused, "subscription") + " paused"
+		return countWithVerb(paused, "subscription") + " paused"
 	case g.Total == 0:
 		return "it has no subscriptions"
 	}
-	return count(g.Working, "subscription") + " " + model.WordRunning
+	return countWithVerb(g.Working, "subscription") + " " + model.WordRunning
 }

@@ -9,14 +9,14 @@ import (
 func hasLostItsWorkers(s *state.State, group string) bool { return s.Peers.LastOfGroup(group).Len > 0 }
 
 // addLostWorkers words the orphans' alarm for such a group. Its list of orphans is empty, so the words name workers.
-func (t *Trouble) addLostWorkers(s *state.State, group string) {
+func (t *Problem) describeLostWorkers(s *state.State, group string) {
 	lost := s.Peers.LastOfGroup(group).Len
 	if lost == 0 {
 		return
 	}
 	t.What = "its last worker has crashed"
 	if lost > 1 {
-		t.What = "its last " + spelling.Grouped(lost) + " workers have crashed"
+		t.What = "its last " + spelling.WithCommas(lost) + " workers have crashed"
 	}
 	t.Advice = "Start a worker. If the group is no longer needed, forget its workers on the dashboard."
 }

@@ -38,7 +38,7 @@ type LateSteps struct {
 const lateStepsRead = 1000
 
 // Qualifier is what must stand before the count.
-func (l LateSteps) Qualifier() string {
+func (l LateSteps) CountPrefix() string {
 	if l.Count == lateStepsRead {
 		return "at least "
 	}

@@ -31,7 +31,7 @@ func States() []State {
 }
 
 // Word is what people read for a state.
-func (s State) Word() string {
+func (s State) DisplayName() string {
 	switch s {
 	case Served:
 		return model.WordRunning
@@ -62,14 +62,14 @@ type Status struct {
 }
 
 // Word is what people read for a status.
-func (s *Status) Word() string {
+func (s *Status) DisplayName() string {
 	switch {
 	case s.State == Failing && s.Cause == crashes:
 		return model.WordCrashLoop
 	case s.State == Starting && s.NeedsPerson:
 		return model.WordWithoutWorker
 	}
-	return s.State.Word()
+	return s.State.DisplayName()
 }
 
 // Of returns the status of any subscription.
@@ -77,10 +77,10 @@ func Of(s *state.State, now time.Time, k model.SubscriptionKey) Status {
 	if x := s.Placements.Get(state.Name(k.Group, k.Subscription)); x != nil && !x.Retired {
 		return OfPlacement(s, now, x)
 	}
-	if status, found := ofOrphan(s, k); found {
+	if status, found := statusOfOrphan(s, k); found {
 		return status
 	}
-	if status, found := ofRun(s, k, ""); found {
+	if status, found := statusOfRunning(s, k, ""); found {
 		return status
 	}
 	switch {
@@ -115,7 +115,7 @@ func OfPlacement(s *state.State, now time.Time, x *state.Placement) Status {
 	case down:
 		status.State = Waiting
 	default:
-		return ofServed(s, x)
+		return statusOfServed(s, x)
 	}
 	status.Since = cmp.Or(status.Since, x.Since)
 	status.Cause = causeOf(s, x, &status)
@@ -131,9 +131,9 @@ func stopsLate(s *state.State, now time.Time, x *state.Placement) bool {
 		!now.Before(model.Later(cancelled.Add(usualStop), placement.StopDeadline(s, x)))
 }
 
-func ofServed(s *state.State, x *state.Placement) Status {
+func statusOfServed(s *state.State, x *state.Placement) Status {
 	k := model.SubscriptionKey{Group: x.Group, Subscription: x.Subscription}
-	if status, found := ofRun(s, k, x.Owner.ID); found {
+	if status, found := statusOfRunning(s, k, x.Owner.ID); found {
 		return status
 	}
 	if x.Owned() {
@@ -143,11 +143,11 @@ func ofServed(s *state.State, x *state.Placement) Status {
 }
 
 // ofRun finds the trouble of a subscription that runs. owner may be "".
-func ofRun(s *state.State, k model.SubscriptionKey, owner string) (_ Status, found bool) {
+func statusOfRunning(s *state.State, k model.SubscriptionKey, owner string) (_ Status, found bool) {
 	if stall := stallOf(s, k, owner); stall != nil {
 		return Status{State: Stalled, Since: stall.Since, Cause: causeOfStall(s, stall), NeedsPerson: true}, true
 	}
-	if streak := s.Crashes.Of(k.Group, k.Subscription); streak.Interrupts() {
+	if streak := s.Crashes.Of(k.Group, k.Subscription); streak.InterruptsWork() {
 		return Status{State: Failing, Since: streak.Since, Cause: crashes, NeedsPerson: true}, true
 	}
 	if s.Conflicts.Len() > 0 {
@@ -164,10 +164,10 @@ func stallOf(s *state.State, k model.SubscriptionKey, owner string) *state.Stall
 	case s.Stalls.Len() == 0:
 		return nil
 	case owner != "":
-		return s.Stalls.On(k.Group, owner, k.Subscription)
+		return s.Stalls.OnPeer(k.Group, owner, k.Subscription)
 	}
-	for _, p := range s.Peers.Runners(k.Group, k.Subscription, sampled) {
-		if stall := s.Stalls.On(k.Group, p.ID, k.Subscription); stall != nil {
+	for _, p := range s.Peers.Runners(k.Group, k.Subscription, maxSampled) {
+		if stall := s.Stalls.OnPeer(k.Group, p.ID, k.Subscription); stall != nil {
 			return stall
 		}
 	}
@@ -175,7 +175,7 @@ func stallOf(s *state.State, k model.SubscriptionKey, owner string) *state.Stall
 }
 
 // ofOrphan finds the unresolved orphan of a subscription that no workload declares.
-func ofOrphan(s *state.State, k model.SubscriptionKey) (_ Status, found bool) {
+func statusOfOrphan(s *state.State, k model.SubscriptionKey) (_ Status, found bool) {
 	p := s.Peers.OrphanOwner(k.Group, k.Subscription)
 	if p == nil {
 		return Status{}, false

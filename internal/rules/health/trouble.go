@@ -14,7 +14,7 @@ import (
 )
 
 // Trouble is one kind of thing in a group for which a person is needed.
-type Trouble struct {
+type Problem struct {
 	// Event is the type that reports it.
 	Event model.EventType
 	// Count is the number of subscriptions or workers. For a rollout it is 1.
@@ -32,25 +32,25 @@ type Trouble struct {
 	NoticedSlowly bool
 }
 
-func (t *Trouble) String() string {
+func (t *Problem) String() string {
 	switch {
 	case t.Cause == "":
 		return t.What
-	case strings.HasSuffix(t.What, "."): // an alarm of the service has whole sentences
+	case strings.HasSuffix(t.What, "."): // alarms about the service itself are worded as whole sentences
 		return t.What + " " + t.Cause
 	}
 	return t.What + ": " + t.Cause
 }
 
 // sampled limits the records that are read for one trouble. With more, its Cause is an estimate.
-const sampled = 200
+const maxSampled = 200
 
 // OfService returns the open alarms about coordsvc itself that a team may see. A team that is bound to groups sees
 // its own broken webhooks, and that crash detection is suspended, but not why.
-func OfService(s *state.State, now time.Time, team model.Team) []Trouble {
-	all := troublesOf(s, now, "")
-	if team.Bound() {
-		all = slices.DeleteFunc(all, func(t Trouble) bool { return t.Event != model.EventDetectionSuspended })
+func OfService(s *state.State, now time.Time, team model.Team) []Problem {
+	all := problemsOf(s, now, "")
+	if team.Restricted() {
+		all = slices.DeleteFunc(all, func(t Problem) bool { return t.Event != model.EventDetectionSuspended })
 		for i := range all {
 			all[i].Cause = ""
 		}
@@ -66,10 +66,10 @@ func OfService(s *state.State, now time.Time, team model.Team) []Trouble {
 }
 
 // troublesOf returns the troubles of a group, or for "" of the service. The most urgent comes first.
-func troublesOf(s *state.State, now time.Time, group string) (all []Trouble) {
+func problemsOf(s *state.State, now time.Time, group string) (all []Problem) {
 	alarms := notify.Alarms()
 	for i := range alarms {
-		if alarms[i].OfService() != (group == "") {
+		if alarms[i].IsAboutService() != (group == "") {
 			continue
 		}
 		if t := OfAlarm(s, now, &alarms[i], group); t.Count > 0 {
@@ -80,18 +80,18 @@ func troublesOf(s *state.State, now time.Time, group string) (all []Trouble) {
 }
 
 // OfAlarm returns the trouble of one kind of alarm. It is zero unless the alarm is open.
-func OfAlarm(s *state.State, now time.Time, a *notify.Alarm, group string) Trouble {
+func OfAlarm(s *state.State, now time.Time, a *notify.Alarm, group string) Problem {
 	n := a.Open(s, group)
 	if n == 0 {
-		return Trouble{}
+		return Problem{}
 	}
 	since, reason := a.Oldest(s, group)
-	t := Trouble{Event: a.Raised, Count: n, Since: since, What: a.State, Cause: cmp.Or(reason, a.Cause)}
+	t := Problem{Event: a.Raised, Count: n, Since: since, What: a.State, Cause: cmp.Or(reason, a.Cause)}
 	t.Advice = usualAdvice(a.Raised, group)
-	if !a.OfService() {
-		t.What = count(n, a.Noun) + " " + a.State
+	if !a.IsAboutService() {
+		t.What = countWithVerb(n, a.Noun) + " " + a.State
 		t.findCause(s, now, group)
-		t.addRefusal(s, group)
+		t.describeRejectedHeartbeat(s, group)
 	}
 	return t
 }
@@ -99,30 +99,30 @@ func OfAlarm(s *state.State, now time.Time, a *notify.Alarm, group string) Troub
 func causeOfAlarm(alarm model.EventType) string { return notify.AlarmOf(alarm).Cause }
 
 // findCause is for the alarms whose cause is spread over other records.
-func (t *Trouble) findCause(s *state.State, now time.Time, group string) {
+func (t *Problem) findCause(s *state.State, now time.Time, group string) {
 	switch t.Event { //nolint:exhaustive // the others have their cause
 	case model.EventSubscriptionUnserved:
 		example, alike := s.Placements.CommonestUnserved(group)
-		t.Cause = partly(OfPlacement(s, now, example).Cause, alike, t.Count)
-		t.addDepartures(s, now, group)
+		t.Cause = withPartialCount(OfPlacement(s, now, example).Cause, alike, t.Count)
+		t.describeMissingWorkers(s, now, group)
 	case model.EventSubscriptionOrphaned:
-		t.addDepartures(s, now, group)
+		t.describeMissingWorkers(s, now, group)
 		if !s.UsesClaims(group) {
 			t.Cause = "the store has lost these members; add them again"
 		}
 		if OrphansPileUp(s, group) {
 			t.Cause += "; " + PileUpAdvice
 		}
-		t.addLostWorkers(s, group)
-		t.addCrashLoops(s, now, group)
+		t.describeLostWorkers(s, group)
+		t.describeCrashLoops(s, now, group)
 	case model.EventRolloutFailing:
-		t.addFailingRun(s, s.Rollouts.Failing(group))
+		t.describeFailingRun(s, s.Rollouts.Failing(group))
 	case model.EventSubscriptionStalled:
-		t.Cause = commonestStall(s, group)
+		t.Cause = mostCommonStallCause(s, group)
 	case model.EventSubscriptionConflict:
-		t.addRivals(s, group)
+		t.describeConflict(s, group)
 	case model.EventSubscriptionStuck, model.EventSubscriptionOverdue:
-		t.addHeldUpWorker(s, now, group)
+		t.describeStuckOrOverdue(s, now, group)
 	case model.EventSubscriptionRewound:
 		t.Cause = causeOfRewind(group)
 	}
@@ -141,7 +141,7 @@ func OrphansPileUp(s *state.State, group string) bool {
 }
 
 // addRefusal names refused heartbeats in the cause of missing work, because their worker may be running that work.
-func (t *Trouble) addRefusal(s *state.State, group string) {
+func (t *Problem) describeRejectedHeartbeat(s *state.State, group string) {
 	if t.Event != model.EventSubscriptionUnserved && t.Event != model.EventSubscriptionOrphaned {
 		return
 	}
@@ -160,9 +160,9 @@ func stoppedOrphans(s *state.State, group string) state.List[state.OrphanRef] {
 	return s.OldestOrphans(group, stopped)
 }
 
-func (t *Trouble) addFailingRun(s *state.State, r *state.Rollout) {
+func (t *Problem) describeFailingRun(s *state.State, r *state.Rollout) {
 	t.What = versionOf(r) + " is failing"
-	for x := range s.Placements.WithMarks(r, failures.Failing, time.Time{}) {
+	for x := range s.Placements.WithVersionFailures(r, failures.Failing, time.Time{}) {
 		k := model.SubscriptionKey{Group: r.Group, Subscription: x.Subscription}
 		if run, found := BadRunOn(s, k, r.Version); found {
 			t.Cause = causeOfRun(&run)
@@ -171,7 +171,7 @@ func (t *Trouble) addFailingRun(s *state.State, r *state.Rollout) {
 	}
 }
 
-func commonestStall(s *state.State, group string) (commonest string) {
+func mostCommonStallCause(s *state.State, group string) (commonest string) {
 	alike := map[string]int{}
 	read := 0
 	for _, stall := range s.Stalls.All(group) {
@@ -181,7 +181,7 @@ func commonestStall(s *state.State, group string) (commonest string) {
 			commonest = cause
 		}
 		read++
-		if read == sampled {
+		if read == maxSampled {
 			break
 		}
 	}
@@ -189,19 +189,19 @@ func commonestStall(s *state.State, group string) (commonest string) {
 }
 
 // count begins a phrase, as in "1 worker is" or "1,200 workers are".
-func count(n int, noun string) string {
+func countWithVerb(n int, noun string) string {
 	if n == 1 {
 		return "1 " + noun + " is"
 	}
-	return spelling.Grouped(n) + " " + noun + "s are"
+	return spelling.WithCommas(n) + " " + noun + "s are"
 }
 
 // partly says so if only some have a cause.
-func partly(cause string, alike, all int) string {
+func withPartialCount(cause string, alike, all int) string {
 	if alike == all {
 		return cause
 	}
-	return cause + " (" + spelling.Grouped(alike) + " of them)"
+	return cause + " (" + spelling.WithCommas(alike) + " of them)"
 }
 
 func versionOf(r *state.Rollout) string {

@@ -19,7 +19,7 @@ type Alarm struct {
 	// Resolved tells people what holds once the alarm has ended.
 	Resolved string
 
-	Records
+	AlarmQueries
 }
 
 const subscription, worker, checkpoint = "subscription", "worker", "checkpoint"
@@ -28,61 +28,61 @@ const subscription, worker, checkpoint = "subscription", "worker", "checkpoint"
 var alarms = []Alarm{ //nolint:gochecknoglobals // a constant table, which is read for each event
 	{
 		model.EventSubscriptionUnserved, model.EventSubscriptionServed, subscription, model.WordWithoutWorker, "",
-		"no declared subscription is without a worker", unservedRecords(),
+		"no declared subscription is without a worker", unservedQueries(),
 	},
 	{
 		model.EventSubscriptionOrphaned, model.EventSubscriptionOrphanedEnded, subscription, model.WordWithoutWorker,
 		"no worker has taken over", "no subscription is without a worker or in a crash loop",
-		peerRecords(model.EventSubscriptionOrphaned),
+		peerQueries(model.EventSubscriptionOrphaned),
 	},
 	{
 		model.EventRolloutFailing, model.EventRolloutFailingEnded, "version", "failing", "",
-		"no version is failing", rolloutRecords(),
+		"no version is failing", rolloutQueries(),
 	},
 	{
 		model.EventSubscriptionStalled, model.EventSubscriptionStallEnded, subscription, "stalled", "",
-		"no subscription is stalled", stallRecords(),
+		"no subscription is stalled", stallQueries(),
 	},
 	{
 		model.EventSubscriptionConflict, model.EventSubscriptionConflictResolved, subscription, model.WordConflict,
-		"several workers report the same work", "no subscription runs twice", conflictRecords(),
+		"several workers report the same work", "no subscription runs twice", conflictQueries(),
 	},
 	{
 		model.EventSubscriptionRewound, model.EventSubscriptionRewoundEnded, checkpoint, "back at an older value", "",
-		"no older checkpoint waits for a decision", checkpointRecords(model.EventSubscriptionRewound),
+		"no older checkpoint waits for a decision", checkpointQueries(model.EventSubscriptionRewound),
 	},
 	{
 		model.EventSubscriptionUnsaved, model.EventSubscriptionUnsavedEnded, checkpoint, "not stored", "",
-		"no save is refused", checkpointRecords(model.EventSubscriptionUnsaved),
+		"no save is refused", checkpointQueries(model.EventSubscriptionUnsaved),
 	},
 	{
 		model.EventSubscriptionStuck, model.EventSubscriptionStuckEnded, worker, "stuck",
-		"work is in flight, and makes no progress", "no worker is stuck", peerRecords(model.EventSubscriptionStuck),
+		"work is in flight, and makes no progress", "no worker is stuck", peerQueries(model.EventSubscriptionStuck),
 	},
 	{
 		model.EventSubscriptionOverdue, model.EventSubscriptionOverdueEnded, worker, "overdue",
 		"work is still in flight after the drain's deadline", "no worker is overdue",
-		peerRecords(model.EventSubscriptionOverdue),
+		peerQueries(model.EventSubscriptionOverdue),
 	},
 	{
 		model.EventStoreFilling, model.EventStoreFillingEnded, "",
 		"The store of coordsvc is filling up. When it is full, no work moves.", "",
-		"the store of coordsvc has room again", serviceRecords(fillingStore),
+		"the store of coordsvc has room again", serviceQueries(storeFillingAlarm),
 	},
 	{
 		model.EventBusUnavailable, model.EventBusUnavailableEnded, "",
 		"The message bus is unavailable, so coordsvc notices no crashes of the workers that use it.", "",
-		"coordsvc hears the workers on the message bus again", serviceRecords(unavailableBus),
+		"coordsvc hears the workers on the message bus again", serviceQueries(raisedBusAlarm),
 	},
 	{
 		model.EventDetectionSuspended, model.EventDetectionSuspendedEnded, "",
 		"Crash detection has been suspended for over a minute, so workers may be down without an alarm.", "",
-		"coordsvc notices crashes again", serviceRecords(suspendedDetection),
+		"coordsvc notices crashes again", serviceQueries(raisedSuspensionAlarm),
 	},
 	{
 		model.EventWebhookBroken, model.EventWebhookBrokenEnded, "",
 		"A webhook is broken, so the people behind it get no alarms.", "",
-		"no alarm is held up by a broken webhook", brokenWebhookRecords(),
+		"no alarm is held up by a broken webhook", brokenWebhookQueries(),
 	},
 }
 
@@ -101,15 +101,15 @@ func AlarmOf(t model.EventType) *Alarm {
 
 // HasAlarm reports whether any alarm of a group is open.
 func HasAlarm(s *state.State, group string) bool {
-	return slices.ContainsFunc(alarms, func(a Alarm) bool { return !a.OfService() && a.Open(s, group) > 0 })
+	return slices.ContainsFunc(alarms, func(a Alarm) bool { return !a.IsAboutService() && a.Open(s, group) > 0 })
 }
 
 // OfService reports whether the alarm is about coordsvc itself. Such an alarm has no group, unless it is about a
 // team's webhook.
-func (a *Alarm) OfService() bool { return a.Noun == "" }
+func (a *Alarm) IsAboutService() bool { return a.Noun == "" }
 
 // OfWorkers reports whether the alarm counts and names workers.
-func (a *Alarm) OfWorkers() bool { return a.Noun == worker }
+func (a *Alarm) IsAboutWorkers() bool { return a.Noun == worker }
 
 // RaisesAlarm reports whether an event of a type begins an alarm.
 func RaisesAlarm(t model.EventType) bool {
@@ -124,13 +124,13 @@ func stillAlarmed(s *state.State, e *model.Event) []string {
 	}
 	return slices.DeleteFunc(namesOf(e), func(sub string) bool {
 		since, open := AlarmOf(e.Type).since(s, &e.Data, sub)
-		return !open || since.Truncate(time.Microsecond).After(e.Timestamp) // that is a later alarm
+		return !open || since.Truncate(time.Microsecond).After(e.Timestamp)
 	})
 }
 
 // namesOf returns the subscriptions of an event, or one empty name if it has none.
 func namesOf(e *model.Event) []string {
-	if about := e.Data.About(); len(about) > 0 {
+	if about := e.Data.SubscriptionNames(); len(about) > 0 {
 		return about
 	}
 	return []string{""}

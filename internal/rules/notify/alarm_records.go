@@ -8,7 +8,7 @@ import (
 )
 
 // Records reads the state of one kind of alarm.
-type Records struct {
+type AlarmQueries struct {
 	// Open counts the subscriptions or workers of a group that have the alarm. Any other alarm counts as one.
 	Open func(s *state.State, group string) int
 	// Oldest says when an open alarm began, and why if its record has that. With many records, it is an estimate.
@@ -22,16 +22,16 @@ type Records struct {
 }
 
 // sampled limits the records that are read for one alarm.
-const sampled = 200
+const maxSampled = 200
 
-func unservedRecords() Records {
-	return Records{
+func unservedQueries() AlarmQueries {
+	return AlarmQueries{
 		Open: func(s *state.State, group string) int { return s.Placements.CountIn(group, state.Unserved) },
 		Oldest: func(s *state.State, group string) (time.Time, string) {
 			return s.Placements.LongestUnserved(group).DownSince, ""
 		},
 		Names: func(s *state.State, group string) (names []string) {
-			for _, x := range s.Placements.Select(group, state.Unserved).First(sampled) {
+			for _, x := range s.Placements.Select(group, state.Unserved).First(maxSampled) {
 				names = append(names, x.Subscription)
 			}
 			return names
@@ -46,8 +46,8 @@ func unservedRecords() Records {
 }
 
 // sampledRecords is for the alarms whose records are not sorted by age.
-func sampledRecords(visit func(s *state.State, group string, yield func(sub string, since time.Time))) Records {
-	return Records{
+func sampledQueries(visit func(s *state.State, group string, yield func(sub string, since time.Time))) AlarmQueries {
+	return AlarmQueries{
 		Oldest: func(s *state.State, group string) (oldest time.Time, _ string) {
 			visit(s, group, func(_ string, since time.Time) {
 				if oldest.IsZero() || since.Before(oldest) {
@@ -63,13 +63,13 @@ func sampledRecords(visit func(s *state.State, group string, yield func(sub stri
 	}
 }
 
-func stallRecords() Records {
-	r := sampledRecords(func(s *state.State, group string, yield func(string, time.Time)) {
+func stallQueries() AlarmQueries {
+	r := sampledQueries(func(s *state.State, group string, yield func(string, time.Time)) {
 		read := 0
 		for _, stall := range s.Stalls.All(group) {
 			yield(stall.Subscription, stall.Since)
 			read++
-			if read == sampled {
+			if read == maxSampled {
 				return
 			}
 		}
@@ -84,9 +84,9 @@ func stallRecords() Records {
 	return r
 }
 
-func conflictRecords() Records {
-	r := sampledRecords(func(s *state.State, group string, yield func(string, time.Time)) {
-		for _, c := range s.Conflicts.Announced(group).First(sampled) {
+func conflictQueries() AlarmQueries {
+	r := sampledQueries(func(s *state.State, group string, yield func(string, time.Time)) {
+		for _, c := range s.Conflicts.Announced(group).First(maxSampled) {
 			yield(c.Subscription, c.Since)
 		}
 	})
@@ -100,8 +100,8 @@ func conflictRecords() Records {
 	return r
 }
 
-func rolloutRecords() Records {
-	r := singleAlarmRecords(func(s *state.State, group string) (time.Time, string, bool) {
+func rolloutQueries() AlarmQueries {
+	r := singleAlarmQueries(func(s *state.State, group string) (time.Time, string, bool) {
 		if r := s.Rollouts.Failing(group); r != nil {
 			return r.FailingSince, "", true
 		}
@@ -111,8 +111,8 @@ func rolloutRecords() Records {
 	return r
 }
 
-func serviceRecords(find func(*state.State) *state.ServiceAlarm) Records {
-	return singleAlarmRecords(func(s *state.State, _ string) (time.Time, string, bool) {
+func serviceQueries(find func(*state.State) *state.ServiceAlarm) AlarmQueries {
+	return singleAlarmQueries(func(s *state.State, _ string) (time.Time, string, bool) {
 		if a := find(s); a != nil {
 			return a.Since, a.Reason, true
 		}
@@ -120,8 +120,10 @@ func serviceRecords(find func(*state.State) *state.ServiceAlarm) Records {
 	})
 }
 
-func singleAlarmRecords(find func(s *state.State, group string) (since time.Time, reason string, open bool)) Records {
-	return Records{
+func singleAlarmQueries(
+	find func(s *state.State, group string) (since time.Time, reason string, open bool),
+) AlarmQueries {
+	return AlarmQueries{
 		Open: func(s *state.State, group string) int {
 			if _, _, open := find(s, group); open {
 				return 1
@@ -141,8 +143,8 @@ func singleAlarmRecords(find func(s *state.State, group string) (since time.Time
 	}
 }
 
-func checkpointRecords(kind model.EventType) Records {
-	return Records{
+func checkpointQueries(kind model.EventType) AlarmQueries {
+	return AlarmQueries{
 		Open: func(s *state.State, group string) int {
 			if s.CheckpointAlarms.Len() == 0 {
 				return 0
@@ -154,7 +156,7 @@ func checkpointRecords(kind model.EventType) Records {
 			return oldest.Since, oldest.Reason
 		},
 		Names: func(s *state.State, group string) (names []string) {
-			for _, a := range s.CheckpointAlarms.RaisedIn(group, kind).First(sampled) {
+			for _, a := range s.CheckpointAlarms.RaisedIn(group, kind).First(maxSampled) {
 				names = append(names, a.Subscription)
 			}
 			return names
@@ -168,10 +170,10 @@ func checkpointRecords(kind model.EventType) Records {
 	}
 }
 
-func peerRecords(kind model.EventType) Records {
+func peerQueries(kind model.EventType) AlarmQueries {
 	const peersNamed = 3
 	ofSubscriptions := kind == model.EventSubscriptionOrphaned
-	return Records{
+	return AlarmQueries{
 		Open: func(s *state.State, group string) int { return s.PeerAlarms.CountIn(group, kind) },
 		Oldest: func(s *state.State, group string) (time.Time, string) {
 			return s.PeerAlarms.RaisedIn(group, kind).First(1)[0].Since, ""
@@ -188,7 +190,7 @@ func peerRecords(kind model.EventType) Records {
 		},
 		since: func(s *state.State, about *model.EventData, sub string) (time.Time, bool) {
 			if a := s.PeerAlarms.Of(about.Group, about.InstanceID, kind); a.Raised() {
-				return a.Since, !ofSubscriptions || a.Names(sub)
+				return a.Since, !ofSubscriptions || a.Covers(sub)
 			}
 			return time.Time{}, false
 		},

@@ -64,12 +64,12 @@ func (r Rules) RecordAttempt(d *state.Draft, s *AttemptResult) *state.Delivery {
 		one.ToldThrough = s.ToldThrough
 		one.FirstToldAt = s.FirstToldAt
 		one.Degraded = s.Degraded
-		replaceMessage(d, one)
-		finish(d, one, "")
+		clearEarlierEscalation(d, one)
+		finishDelivery(d, one, "")
 	case superseded: // keep the retry that the operator asked for
 	case s.Gone:
 		one.FailuresInARow++
-		finish(d, one, DeadGone)
+		finishDelivery(d, one, DeadGone)
 	case s.Attempt.Early:
 		one.NextAttemptAt = model.Later(one.NextAttemptAt, d.Now.Add(s.Attempt.RetryAfter).UTC())
 	default:
@@ -77,10 +77,10 @@ func (r Rules) RecordAttempt(d *state.Draft, s *AttemptResult) *state.Delivery {
 	}
 	d.PutDelivery(one)
 	if s.Success {
-		followUp(d, one)
-		giveUp(d, s.Overtaken)
+		queueFollowUp(d, one)
+		giveUpDeliveries(d, s.Overtaken)
 	}
-	w = noteWaits(d, w, one, s)
+	w = updateWebhookWaits(d, w, one, s)
 	if !s.Skipped {
 		r.updateEndpoint(d, w, one, s)
 	}
@@ -89,7 +89,7 @@ func (r Rules) RecordAttempt(d *state.Draft, s *AttemptResult) *state.Delivery {
 }
 
 // noteWaits stores the pause that a receiver asks for, and since when an alarm waits for it. It returns the webhook.
-func noteWaits(d *state.Draft, old *state.Webhook, one *state.Delivery, s *AttemptResult) *state.Webhook {
+func updateWebhookWaits(d *state.Draft, old *state.Webhook, one *state.Delivery, s *AttemptResult) *state.Webhook {
 	w := *old
 	w.AlarmWaitsSince = alarmWaitsSince(d, old, one, s)
 	if s.Attempt.RetryAfter > 0 && s.URL == w.URL {
@@ -115,11 +115,11 @@ func addAttempt(one *state.Delivery, s *AttemptResult) {
 	}
 }
 
-func giveUp(d *state.Draft, ids []string) {
+func giveUpDeliveries(d *state.Draft, ids []string) {
 	for _, id := range ids {
 		if old := d.Deliveries.Get(id); old != nil && old.Pending() {
 			dead := *old
-			finish(d, &dead, DeadExhausted)
+			finishDelivery(d, &dead, DeadExhausted)
 			d.PutDelivery(&dead)
 		}
 	}
@@ -150,13 +150,13 @@ const jitterShare = 0.1
 // scheduleRetry sets the time of a delivery's next attempt, or gives the delivery up. A Retry-After header can only
 // lengthen the wait.
 func (r Rules) scheduleRetry(d *state.Draft, one *state.Delivery, s *AttemptResult) {
-	if s.Throttled && takesOthers(d.Webhooks.Get(s.Webhook), one) { // it is busy, so no outage is under way
+	if s.Throttled && acceptsOtherDeliveries(d.Webhooks.Get(s.Webhook), one) {
 		one.FailuresInARow = 0
 	}
 	one.FailuresInARow++
 	one.Manual = false
 	if one.Test || one.FailuresInARow > len(r.Schedule) {
-		finish(d, one, DeadExhausted)
+		finishDelivery(d, one, DeadExhausted)
 		return
 	}
 	wait := max(r.Schedule[one.FailuresInARow-1], s.Attempt.RetryAfter)
@@ -165,7 +165,7 @@ func (r Rules) scheduleRetry(d *state.Draft, one *state.Delivery, s *AttemptResu
 
 // takesOthers reports whether an endpoint has had a success since a delivery's previous attempt. It is false after
 // maxAttempts, so that the retries end.
-func takesOthers(w *state.Webhook, one *state.Delivery) bool {
+func acceptsOtherDeliveries(w *state.Webhook, one *state.Delivery) bool {
 	if len(one.Attempts) < 2 || one.AttemptCount >= maxAttempts {
 		return false
 	}

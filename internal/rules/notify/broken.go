@@ -65,7 +65,7 @@ func alarmWaitsSince(d *state.Draft, w *state.Webhook, one *state.Delivery, s *A
 }
 
 // noteWaitForPause is called for a new message about an alarm. It gets no attempt while the receiver's pause lasts.
-func noteWaitForPause(d *state.Draft, old *state.Webhook) {
+func trackAlarmDuringPause(d *state.Draft, old *state.Webhook) {
 	if old.PausedUntil.After(d.Now) && old.AlarmWaitsSince.IsZero() {
 		w := *old
 		w.AlarmWaitsSince = d.Now.UTC()
@@ -74,16 +74,16 @@ func noteWaitForPause(d *state.Draft, old *state.Webhook) {
 }
 
 // hearsOfBroken decides who gets an event about a broken webhook, among those whose filters pass it.
-func hearsOfBroken(s *state.State, w *state.Webhook, e *model.Event) bool {
+func receivesBrokenEvent(s *state.State, w *state.Webhook, e *model.Event) bool {
 	switch {
-	case w.Format != "" && len(w.Groups) > 0 && e.Data.Group == "": // a team's chat, which the admin may have added
+	case w.Format != "" && len(w.Groups) > 0 && e.Data.Group == "":
 		return false
 	case w.ID != e.Data.WebhookID:
 		return true
 	}
 	// A webhook hears of its own repair only if it must catch up on the others.
 	alarmKey := state.AlarmKey{Alarm: model.EventWebhookBroken, Group: e.Data.Group}
-	return !w.Broken() && (knowsOf(s, w.ID, alarmKey) || s.Webhooks.BrokenOf(e.Data.Group).Len > 0)
+	return !w.Broken() && (wasToldOpen(s, w.ID, alarmKey) || s.Webhooks.BrokenOf(e.Data.Group).Len > 0)
 }
 
 func isAboutBroken(t model.EventType) bool {
@@ -92,13 +92,13 @@ func isAboutBroken(t model.EventType) bool {
 
 // ReachesNobody reports whether a webhook for people that covers all groups is broken, and no other such webhook gets
 // an alarm about work that does not run.
-func ReachesNobody(s *state.State) (broken bool) {
+func AlarmsReachNobody(s *state.State) (broken bool) {
 	if s.Webhooks.BrokenOf("").Len == 0 {
 		return false
 	}
 	for _, w := range s.Webhooks.All() {
 		switch {
-		case !w.ForPeople() || !w.InUse() || len(w.Groups) > 0:
+		case !w.NotifiesPeople() || !w.InUse() || len(w.Groups) > 0:
 		case w.Broken():
 			broken = true
 		case Subscribes(w, model.EventSubscriptionOrphaned) || Subscribes(w, model.EventSubscriptionUnserved):
@@ -108,8 +108,8 @@ func ReachesNobody(s *state.State) (broken bool) {
 	return broken
 }
 
-func brokenWebhookRecords() Records {
-	return Records{
+func brokenWebhookQueries() AlarmQueries {
+	return AlarmQueries{
 		Open: func(s *state.State, group string) int { return s.Webhooks.BrokenOf(group).Len },
 		Oldest: func(s *state.State, group string) (time.Time, string) {
 			broken := s.Webhooks.BrokenOf(group)

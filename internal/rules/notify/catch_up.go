@@ -12,7 +12,7 @@ import (
 
 // CatchUpWebhooks queues those messages. If the ledger entry fills up, the next one continues.
 func (r Rules) CatchUpWebhooks(d *state.Draft) {
-	for w := range state.Consume(d, d.Webhooks.FirstBehind) {
+	for w := range state.Consume(d, d.Webhooks.FirstNeedingCatchUp) {
 		for _, alarmKey := range missedAlarms(&d.State, w) {
 			r.catchUp(d, w, alarmKey)
 			if d.Full() {
@@ -27,10 +27,11 @@ func (r Rules) CatchUpWebhooks(d *state.Draft) {
 }
 
 func missedAlarms(s *state.State, w *state.Webhook) []state.AlarmKey {
-	alarmKeys := s.Deliveries.ToldOpen(w.ID)
+	alarmKeys := s.Deliveries.AlarmsReportedOpen(w.ID)
 	addOpen := func(group string) {
 		for i := range alarms {
-			if a := &alarms[i]; (a.OfService() == (group == "") || isAboutBroken(a.Raised)) && a.Open(s, group) > 0 {
+			if a := &alarms[i]; (a.IsAboutService() == (group == "") || isAboutBroken(a.Raised)) &&
+				a.Open(s, group) > 0 {
 				alarmKeys = append(alarmKeys, state.AlarmKey{Alarm: a.Raised, Group: group})
 			}
 		}
@@ -50,8 +51,8 @@ func (r Rules) catchUp(d *state.Draft, w *state.Webhook, alarmKey state.AlarmKey
 		kind = alarm.Raised
 	}
 	e := newestEvent(d, kind, alarmKey.Group)
-	waits := d.HasUnsent(w.ID, alarmKey) || d.Deliveries.About(w.ID, alarmKey, state.DeliveryPending) != nil
-	if waits || !wants(&d.State, w, &e) || !r.hasRoom(d, w.ID, state.RankAlarm) {
+	waits := d.HasUnsent(w.ID, alarmKey) || d.Deliveries.MessageAbout(w.ID, alarmKey, state.DeliveryPending) != nil
+	if waits || !wantsEvent(&d.State, w, &e) || !r.makeRoomInQueue(d, w.ID, state.RankAlarm) {
 		return
 	}
 	message := NewDelivery(d.Now, w.ID, &e, encode(&e), "")

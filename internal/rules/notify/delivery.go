@@ -40,7 +40,7 @@ const (
 // entry has room, the latter is recorded as a dead delivery.
 func (r Rules) Recipients(d *state.Draft, e *model.Event, text json.RawMessage, eventKey string) (to []string) {
 	for id, w := range d.Webhooks.All() {
-		if wants(&d.State, w, e) {
+		if wantsEvent(&d.State, w, e) {
 			to = append(to, id)
 		}
 	}
@@ -57,20 +57,20 @@ func (r Rules) Recipients(d *state.Draft, e *model.Event, text json.RawMessage, 
 		})
 		withhold(d, s, e, text, eventKey, wanted-len(to))
 	} else {
-		noteTold(d, e)
+		markRepeatedAsKnown(d, e)
 	}
 	order := orderOf(e)
 	d.SetOrder(order)
 	return slices.DeleteFunc(to, func(id string) bool {
 		alarmKey := AlarmKeyOf(d.Webhooks.Get(id), e.Type, e.Data.Group)
-		if joinWaiting(d, id, alarmKey) {
+		if mergeIntoQueuedMessage(d, id, alarmKey) {
 			return true
 		}
 		if !alarmKey.IsZero() {
 			d.SetAlarmKey(alarmKey)
-			noteWaitForPause(d, d.Webhooks.Get(id))
+			trackAlarmDuringPause(d, d.Webhooks.Get(id))
 		}
-		full := !r.hasRoom(d, id, order.Rank)
+		full := !r.makeRoomInQueue(d, id, order.Rank)
 		if full && !d.Full() {
 			r.drop(d, NewDelivery(d.Now, id, e, text, eventKey))
 		}
@@ -80,7 +80,7 @@ func (r Rules) Recipients(d *state.Draft, e *model.Event, text json.RawMessage, 
 
 // partOf returns a webhook's part of a limit. Those that a team has registered for one group share it, or the team
 // could multiply its memory.
-func partOf(d *state.Draft, webhook string, limit int) int {
+func shareOfLimit(d *state.Draft, webhook string, limit int) int {
 	owner := d.Webhooks.Get(webhook).Owner()
 	if owner == "" {
 		return limit
@@ -95,23 +95,23 @@ func CountPending(s *state.State, webhook string) int {
 
 // wants reports whether a webhook subscribes to an event. An event without a group passes the group filter,
 // except a team's.
-func wants(s *state.State, w *state.Webhook, e *model.Event) bool {
+func wantsEvent(s *state.State, w *state.Webhook, e *model.Event) bool {
 	filtered := len(w.Groups) > 0 && (e.Data.Group != "" || w.OfTeam)
 	if w.Deleted || filtered && !slices.Contains(w.Groups, e.Data.Group) {
 		return false
 	}
-	if isAboutBroken(e.Type) && !hearsOfBroken(s, w, e) {
+	if isAboutBroken(e.Type) && !receivesBrokenEvent(s, w, e) {
 		return false
 	}
 	kind := e.Type
-	if w.Format == state.FormatPagerDuty { // it gets only alarms, each with its end
+	if w.Format == state.FormatPagerDuty { // PagerDuty gets only alarms, and always the end of each alarm that it gets
 		alarm := AlarmOf(kind)
 		if alarm == nil {
 			return false
 		}
 		kind = alarm.Raised
 	}
-	resolves := kind != e.Type // that waits until the webhook is enabled, or its alert would stay open
+	resolves := kind != e.Type // queue it even for a disabled webhook, or its incident would stay open
 	if !w.Enabled && !resolves {
 		return false
 	}
@@ -122,7 +122,7 @@ func wants(s *state.State, w *state.Webhook, e *model.Event) bool {
 // groups also gets the alarms about coordsvc itself, and a team's webhook hears of the team's broken webhooks.
 func Subscribes(w *state.Webhook, t model.EventType) bool {
 	if w.Format != "" && slices.Contains(w.EventTypes, state.AllAlarms) {
-		if alarm := AlarmOf(t); alarm != nil && alarm.OfService() && (len(w.Groups) == 0 || isAboutBroken(t)) {
+		if alarm := AlarmOf(t); alarm != nil && alarm.IsAboutService() && (len(w.Groups) == 0 || isAboutBroken(t)) {
 			return true
 		}
 	}
@@ -142,12 +142,12 @@ func NewDelivery(
 ) *state.Delivery {
 	return &state.Delivery{
 		ID: DeliveryID(e.ID, webhook), WebhookID: webhook, At: eventKey, EventID: e.ID, EventType: e.Type,
-		Order:          orderOf(e),
+		QueueOrder:     orderOf(e),
 		EventTimestamp: e.Timestamp, CreatedAt: e.Timestamp, NextAttemptAt: now.UTC(), Event: text,
 	}
 }
 
-func finish(d *state.Draft, r *state.Delivery, dead string) {
+func finishDelivery(d *state.Draft, r *state.Delivery, dead string) {
 	r.Dead = dead
 	r.FinishedAt = d.Now.UTC()
 	r.NextAttemptAt = time.Time{}
@@ -157,8 +157,8 @@ func finish(d *state.Draft, r *state.Delivery, dead string) {
 // trimLog deletes a webhook's oldest finished deliveries beyond the limit, until the ledger entry is full.
 func (r Rules) trimLog(d *state.Draft, id string) {
 	log := &d.Deliveries
-	limit := partOf(d, id, r.Log)
-	maxBytes := partOf(d, id, byteBudget(r.Log))
+	limit := shareOfLimit(d, id, r.Log)
+	maxBytes := shareOfLimit(d, id, byteBudget(r.Log))
 	for !d.Full() && (log.Count(id, state.DeliveryDelivered)+log.Count(id, state.DeliveryDead) > limit ||
 		log.Bytes(id, state.DeliveryDelivered)+log.Bytes(id, state.DeliveryDead) > maxBytes) {
 		oldest := cmp.Or(log.OldestUnneeded(id), log.Oldest(id, state.DeliveryDelivered))
@@ -171,7 +171,7 @@ func FirstDelivery(s *state.State, webhook, eventKey string) *state.Delivery {
 	emitted := s.Event(eventKey)
 	e := model.Event{ID: emitted.ID, Type: emitted.Type, Timestamp: emitted.Timestamp}
 	first := NewDelivery(e.Timestamp, webhook, &e, emitted.JSON, eventKey)
-	first.Order = s.Unsent.OrderOf(eventKey)
+	first.QueueOrder = s.Unsent.OrderOf(eventKey)
 	first.AlarmKey = AlarmKeyOf(s.Webhooks.Get(webhook), emitted.Type, emitted.Group)
 	return first
 }
@@ -219,7 +219,7 @@ func ForgetEvents(d *state.Draft, limit int) {
 	events := quota.Limit{Resource: model.ResourceEvents, Most: limit}
 	bytes := quota.Limit{Resource: model.ResourceEventBytes, Most: byteBudget(limit)}
 	for cut := range quota.Trim(d, d.Events.History(), events, bytes) {
-		if !copyUnsent(d, cut.Record) {
+		if !detachUnsentFromJournal(d, cut.Record) {
 			return
 		}
 		d.ForgetEvents(cut)
@@ -228,7 +228,7 @@ func ForgetEvents(d *state.Draft, limit int) {
 
 // copyUnsent turns the queued events up to a ledger entry into deliveries, which need no journal. It begins with the
 // oldest, so that each webhook keeps their order. It returns false if this ledger entry has no room for all.
-func copyUnsent(d *state.Draft, through string) (done bool) {
+func detachUnsentFromJournal(d *state.Draft, through string) (done bool) {
 	for {
 		number, queued := d.Unsent.At(0)
 		if queued == nil || number > through {

@@ -25,7 +25,7 @@ func eventsOf(s *state.State, t model.EventType, group string, after uint64) ite
 					events = append(events, &all[i])
 				}
 			}
-			if number <= after || read >= sampled || !yield(events) {
+			if number <= after || read >= maxSampled || !yield(events) {
 				return
 			}
 			read += max(len(events), 1)
@@ -38,15 +38,15 @@ func eventsOf(s *state.State, t model.EventType, group string, after uint64) ite
 func (a *Alarm) RaisedAfter(s *state.State, group string, entry uint64, n int) (names []string) {
 	for events := range eventsOf(s, a.Raised, group, entry) {
 		var together []string
-		for _, stored := range events[:min(len(events), sampled)] {
+		for _, stored := range events[:min(len(events), maxSampled)] {
 			e := stored.Decode()
 			open := stillAlarmed(s, &e)
-			if a.OfWorkers() && len(open) > 0 {
+			if a.IsAboutWorkers() && len(open) > 0 {
 				open = []string{e.Data.InstanceID}
 			}
 			together = append(together, open...)
 		}
-		names = append(names, ranges.First(state.Without(model.FoldDuplicates(together), names), n-len(names))...)
+		names = append(names, ranges.First(state.Without(model.RemoveDuplicates(together), names), n-len(names))...)
 		if len(names) >= n {
 			break
 		}

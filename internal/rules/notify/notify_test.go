@@ -56,8 +56,8 @@ func TestWants_FiltersByTypeAndGroup(t *testing.T) {
 		{[]string{"*"}, []string{"a"}, event(model.EventLeaderChanged, ""), true},
 	} {
 		w := &state.Webhook{Enabled: true, EventTypes: c.patterns, Groups: c.groups}
-		assert.Equal(t, c.want, wants(new(state.New()), w, c.event), "%v %v %s/%s", c.patterns, c.groups, c.event.Type,
-			c.event.Data.Group)
+		assert.Equal(t, c.want, wantsEvent(new(state.New()), w, c.event),
+			"%v %v %s/%s", c.patterns, c.groups, c.event.Type, c.event.Data.Group)
 	}
 }
 

@@ -14,9 +14,9 @@ import (
 
 const orphanFamily = "orphan."
 
-func orderOf(e *model.Event) state.Order {
-	o := state.Order{Rank: rankOf(e)}
-	if family := familyOf(e.Type); family != "" {
+func orderOf(e *model.Event) state.QueueOrder {
+	o := state.QueueOrder{Rank: rankOf(e)}
+	if family := eventFamily(e.Type); family != "" {
 		sum := fnv.New64a()
 		sum.Write([]byte(state.Name(family, e.Data.Group, e.Data.InstanceID)))
 		o.OrderKey = strconv.FormatUint(sum.Sum64(), 36)
@@ -25,7 +25,7 @@ func orderOf(e *model.Event) state.Order {
 }
 
 // familyOf is the same for the events of an orphan, and for those of one kind of alarm. It is "" for other events.
-func familyOf(t model.EventType) string {
+func eventFamily(t model.EventType) string {
 	if alarm := AlarmOf(t); alarm != nil {
 		return string(alarm.Raised)
 	}
@@ -37,14 +37,14 @@ func familyOf(t model.EventType) string {
 
 func rankOf(e *model.Event) state.Rank {
 	d := &e.Data
-	family := familyOf(e.Type)
+	family := eventFamily(e.Type)
 	switch {
 	case family != "" && family != orphanFamily:
 		return state.RankAlarm
 	case d.Cause == model.StatusStale, d.Cause == model.CauseDropped, d.Intent == model.IntentHealthFailure,
 		d.End == model.RunCrashed:
 		return state.RankCrash
-	case e.Type == model.EventOrphanResolved: // its beginning may have been sent, so it is dropped last
+	case e.Type == model.EventOrphanResolved:
 		return state.RankOrdinary
 	case family == orphanFamily, strings.HasPrefix(string(e.Type), "assignment."):
 		return state.RankRoutine
@@ -61,14 +61,14 @@ func rankOf(e *model.Event) state.Rank {
 }
 
 // partsOf names what an event of a matter begins or ends. It is nil if that is the whole matter.
-func partsOf(e *model.Event) []string {
+func subjectsOf(e *model.Event) []string {
 	switch alarm := AlarmOf(e.Type); {
 	case alarm == nil:
 		return e.Data.OrphanIDs
 	case alarm.endsAsWhole:
 		return nil
 	}
-	return e.Data.About()
+	return e.Data.SubscriptionNames()
 }
 
 // EventOf decodes a delivery's event.
@@ -86,7 +86,7 @@ func Predecessors(s *state.State, d *state.Delivery) (earlier []*state.Delivery,
 	if d.OrderKey == "" || !d.AlarmKey.IsZero() {
 		return nil, true
 	}
-	r := relation{of: d}
+	r := overlapFilter{of: d}
 	for one := range s.Deliveries.OfOrderKey(d.WebhookID, d.OrderKey) {
 		if one.At >= d.At || len(earlier) == maxPredecessors {
 			break
@@ -108,18 +108,18 @@ func Predecessors(s *state.State, d *state.Delivery) (earlier []*state.Delivery,
 }
 
 // relation finds the events of a matter that share a part with one delivery's. It decodes as few as it can.
-type relation struct {
+type overlapFilter struct {
 	of    *state.Delivery
 	parts map[string]bool
 	// quoted has the parts as JSON, if they are few.
 	quoted [][]byte
 }
 
-func (r *relation) includes(event json.RawMessage) bool {
+func (r *overlapFilter) includes(event json.RawMessage) bool {
 	const few = 16
 	if r.parts == nil {
-		e, _ := EventOf(r.of) // an unreadable event has no parts, and so keeps its place
-		parts := partsOf(&e)
+		e, _ := EventOf(r.of) // an unreadable event has no parts, so it waits for all earlier events
+		parts := subjectsOf(&e)
 		r.parts = map[string]bool{}
 		for _, part := range parts {
 			r.parts[part] = true
@@ -134,11 +134,11 @@ func (r *relation) includes(event json.RawMessage) bool {
 	}
 	var other model.Event
 	return len(r.parts) == 0 || json.Unmarshal(event, &other) != nil ||
-		slices.ContainsFunc(partsOf(&other), func(part string) bool { return r.parts[part] })
+		slices.ContainsFunc(subjectsOf(&other), func(part string) bool { return r.parts[part] })
 }
 
 // IsOpen reports whether a delivery tells of an alarm that lasts, or of a crash whose work still needs an owner.
-func IsOpen(s *state.State, d *state.Delivery) bool {
+func IsStillRelevant(s *state.State, d *state.Delivery) bool {
 	if !d.AlarmKey.IsZero() {
 		return AlarmOf(d.AlarmKey.Alarm).Open(s, d.AlarmKey.Group) > 0
 	}
@@ -146,5 +146,5 @@ func IsOpen(s *state.State, d *state.Delivery) bool {
 		return false
 	}
 	e, err := EventOf(d)
-	return err == nil && troubleLasts(s, &e, isOpen(s, state.Name(e.Data.Group, e.Data.InstanceID)))
+	return err == nil && problemPersists(s, &e, openOrphanFilter(s, state.Name(e.Data.Group, e.Data.InstanceID)))
 }

@@ -10,10 +10,10 @@ import (
 const DropsShownFor = 24 * time.Hour
 
 // hasRoom reports whether a webhook's queue takes an event. A full queue drops a less urgent one for it, if it has one.
-func (r Rules) hasRoom(d *state.Draft, webhook string, rank state.Rank) bool {
-	filled := max(CountPending(&d.State, webhook)/partOf(d, webhook, r.Queue),
-		d.Deliveries.Bytes(webhook, state.DeliveryPending)/partOf(d, webhook, byteBudget(r.Queue)))
-	if filled != 1 { // twice the limit bounds what a full ledger entry, or a larger event, lets in
+func (r Rules) makeRoomInQueue(d *state.Draft, webhook string, rank state.Rank) bool {
+	filled := max(CountPending(&d.State, webhook)/shareOfLimit(d, webhook, r.Queue),
+		d.Deliveries.Bytes(webhook, state.DeliveryPending)/shareOfLimit(d, webhook, byteBudget(r.Queue)))
+	if filled != 1 { // a queue may briefly exceed its limit, but accepts nothing once it is at twice the limit
 		return filled == 0
 	}
 	victim := leastUrgent(&d.State, webhook, rank)
@@ -59,7 +59,7 @@ func newestOrdinary(s *state.State, webhook string) string {
 
 // drop records a delivery for which the queue has no room.
 func (r Rules) drop(d *state.Draft, dead *state.Delivery) {
-	finish(d, dead, DeadQueueFull)
+	finishDelivery(d, dead, DeadQueueFull)
 	d.Refused++
 	d.PutDelivery(dead)
 	w := *d.Webhooks.Get(dead.WebhookID)

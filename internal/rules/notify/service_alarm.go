@@ -9,7 +9,7 @@ import (
 )
 
 // NoteFill raises or ends the alarm of a store that fills up.
-func NoteFill(d *state.Draft, f model.Fill) {
+func UpdateStoreAlarm(d *state.Draft, f model.Fill) {
 	switch raised := d.StoreAlarms.Filling() != nil; {
 	case !raised && f.Percent() >= model.FillingPercent:
 		d.PutStoreAlarm(&state.ServiceAlarm{Since: d.Now.UTC(), Reason: f.Warning()})
@@ -20,7 +20,7 @@ func NoteFill(d *state.Draft, f model.Fill) {
 	}
 }
 
-func fillingStore(s *state.State) *state.ServiceAlarm { return s.StoreAlarms.Filling() }
+func storeFillingAlarm(s *state.State) *state.ServiceAlarm { return s.StoreAlarms.Filling() }
 
 const (
 	busAlarmAfter = 30 * time.Second
@@ -29,45 +29,46 @@ const (
 )
 
 // NoteBusTrouble raises or ends the alarm of a bus that is unavailable. The reason is nil while it works.
-func NoteBusTrouble(d *state.Draft, reason error) {
-	old := d.BusTroubles.Current()
+func UpdateBusAlarm(d *state.Draft, reason error) {
+	old := d.BusAlarms.Current()
 	if old == nil && reason == nil {
 		return
 	}
-	r := *cmp.Or(old, &state.BusTrouble{ServiceAlarm: state.ServiceAlarm{Since: d.Now.UTC()}})
+	r := *cmp.Or(old, &state.BusAlarm{ServiceAlarm: state.ServiceAlarm{Since: d.Now.UTC()}})
 	switch {
 	case reason != nil:
 		r.BackAt = time.Time{}
-		r.Reason = model.ClipDetail(reason.Error())
+		r.Reason = model.TruncateDetail(reason.Error())
 		r.Raised = r.Raised || d.Now.Sub(r.Since) >= busAlarmAfter
 	case r.BackAt.IsZero():
 		r.BackAt = d.Now.UTC()
 	case d.Now.Sub(r.BackAt) >= busSteadyAfter:
-		d.PutBusTrouble(nil)
+		d.PutBusAlarm(nil)
 		if r.Raised {
 			d.Emit(model.EventBusUnavailableEnded, model.EventData{})
 		}
 		return
 	}
 	if old == nil || r != *old {
-		d.PutBusTrouble(&r)
+		d.PutBusAlarm(&r)
 	}
 	if r.Raised && !old.Raised {
 		d.Emit(model.EventBusUnavailable, model.EventData{Reason: r.Reason})
 	}
 }
 
-func unavailableBus(s *state.State) *state.ServiceAlarm {
-	if r := s.BusTroubles.Current(); r != nil && r.Raised {
+func raisedBusAlarm(s *state.State) *state.ServiceAlarm {
+	if r := s.BusAlarms.Current(); r != nil && r.Raised {
 		return &r.ServiceAlarm
 	}
 	return nil
 }
 
 // IsBusAlarmOpen reports whether bus.unavailable is raised.
-func IsBusAlarmOpen(s *state.State) bool { return unavailableBus(s) != nil }
+func IsBusAlarmOpen(s *state.State) bool { return raisedBusAlarm(s) != nil }
 
 // CanWarnPeople reports whether a crash would be noticed, and people told of it. A dead man's switch says exactly that.
 func CanWarnPeople(s *state.State) bool {
-	return s.BusOutages.Current() == nil && !IsBusAlarmOpen(s) && suspendedDetection(s) == nil && !ReachesNobody(s)
+	return s.BusOutages.Current() == nil && !IsBusAlarmOpen(s) && raisedSuspensionAlarm(s) == nil &&
+		!AlarmsReachNobody(s)
 }

@@ -31,7 +31,7 @@ func TestNoteFill_RaisesAt70AndEndsBelow65(t *testing.T) {
 		{at(99), true},
 		{model.Fill{}, false},
 	} {
-		NoteFill(d, step.fill)
+		UpdateStoreAlarm(d, step.fill)
 		assert.Equal(t, step.raised, d.StoreAlarms.Filling() != nil, "step %d", i)
 	}
 }
@@ -50,7 +50,7 @@ func TestNoteBusTrouble_RaisesAfter30SecondsThatBriefReturnsDoNotRestart(t *test
 		var got []string
 		for second := range 120 {
 			d.Open(time.Unix(int64(1000+second), 0))
-			NoteBusTrouble(d, map[bool]error{true: assert.AnError}[c.down(second)])
+			UpdateBusAlarm(d, map[bool]error{true: assert.AnError}[c.down(second)])
 			for _, e := range d.Emitted() {
 				got = append(got, fmt.Sprint(second, " ", e.Type))
 			}
@@ -69,6 +69,6 @@ func TestAlarms_AStoredTopicShowsVersionC0572bfOnlyThoseThatItKnows(t *testing.T
 		var then struct{ Alarm, Group string }
 		require.NoError(t, errors.Join(json.Unmarshal(text, &now), json.Unmarshal(text, &then)))
 		assert.Equal(t, alarmKey, now)
-		assert.Equal(t, !a.OfService() && a.Noun != checkpoint, then.Alarm+then.Group != "", a.Raised)
+		assert.Equal(t, !a.IsAboutService() && a.Noun != checkpoint, then.Alarm+then.Group != "", a.Raised)
 	}
 }

@@ -52,14 +52,14 @@ func withhold(
 	counted.Silenced += endpoints
 	d.Silenced += endpoints
 	d.PutSilence(&counted)
-	w := &state.Withheld{Silence: s.ID, At: eventKey, Event: text, Parsed: *e}
+	w := &state.WithheldEvent{Silence: s.ID, At: eventKey, Event: text, Parsed: *e}
 	if isEnd(e.Type) {
 		withholdEnd(d, w)
 	}
 	if e.Type != model.EventOrphanDetected && !RaisesAlarm(e.Type) {
 		return
 	}
-	w.Known = isRepeat(d, s, e)
+	w.Known = predatesSilence(d, s, e)
 	for _, earlier := range d.Withheld.AboutPeer(w.Peer()) {
 		if obsolete(d, &earlier.Parsed, e) {
 			w.Known = w.Known || earlier.Known && e.Type == model.EventOrphanDetected
@@ -80,7 +80,7 @@ func obsolete(d *state.Draft, earlier, newer *model.Event) bool {
 }
 
 // troubleLasts reports whether the trouble of a suppressed event is still there.
-func troubleLasts(s *state.State, e *model.Event, isOpen func(orphan string) bool) bool {
+func problemPersists(s *state.State, e *model.Event, isOpen func(orphan string) bool) bool {
 	return slices.ContainsFunc(e.Data.OrphanIDs, isOpen) || len(stillAlarmed(s, e)) > 0
 }
 
@@ -90,13 +90,13 @@ func ForgetWithheld(d *state.Draft, name string) {
 	if len(withheld) == 0 {
 		return
 	}
-	open := isOpen(&d.State, name)
+	open := openOrphanFilter(&d.State, name)
 	for _, w := range withheld {
 		if d.Full() {
 			d.EnqueuePeer(name, nil) // continue in the next entry
 			return
 		}
-		if !troubleLasts(&d.State, &w.Parsed, open) {
+		if !problemPersists(&d.State, &w.Parsed, open) {
 			d.ForgetWithheld(w)
 		}
 	}
@@ -144,7 +144,7 @@ const silenceRetention = 24 * time.Hour
 // meanwhile. It also deletes old silences.
 func EndSilences(d *state.Draft) {
 	for s := range state.WhileRoom(d, d.Silences.Ended(d.Now)) {
-		for w := range state.Consume(d, func() *state.Withheld { return d.Withheld.First(s.ID) }) {
+		for w := range state.Consume(d, func() *state.WithheldEvent { return d.Withheld.First(s.ID) }) {
 			sendWithheld(d, w)
 		}
 		if d.Full() {
@@ -164,13 +164,13 @@ func EndSilences(d *state.Draft) {
 
 // sendWithheld creates a delivery of one suppressed event for each webhook. If the ledger entry fills up, it records
 // which webhooks are left, and the next entry continues.
-func sendWithheld(d *state.Draft, w *state.Withheld) {
+func sendWithheld(d *state.Draft, w *state.WithheldEvent) {
 	d.ForgetWithheld(w)
 	e := w.Parsed
 	to := w.PendingWebhooks
 	rest := *w
 	if len(to) == 0 {
-		if !w.End && !troubleLasts(&d.State, &e, isOpen(&d.State, w.Peer())) {
+		if !w.End && !problemPersists(&d.State, &e, openOrphanFilter(&d.State, w.Peer())) {
 			return
 		}
 		if s := matchingSilence(d, &e); s != nil { // another silence still matches
@@ -179,16 +179,16 @@ func sendWithheld(d *state.Draft, w *state.Withheld) {
 			return
 		}
 		for id, asks := range d.Webhooks.All() {
-			if wants(&d.State, asks, &e) {
+			if wantsEvent(&d.State, asks, &e) {
 				to = append(to, id)
 			}
 		}
 	}
-	text := lateBeginning(&d.State, w)
+	text := delayedStartEvent(&d.State, w)
 	if w.End {
-		text = lateEnd(&d.State, w)
+		text = delayedEndEvent(&d.State, w)
 	}
-	if w.End && !w.OnlyTopics { // what has begun again is left out of this end, so it needs another
+	if w.End && !w.OnlyTopics {
 		markKnown(d, &e)
 	}
 	for i, id := range to {
@@ -196,10 +196,10 @@ func sendWithheld(d *state.Draft, w *state.Withheld) {
 		late.AlarmKey = AlarmKeyOf(d.Webhooks.Get(id), e.Type, e.Data.Group)
 		wanted := text != nil
 		if w.End && !late.AlarmKey.IsZero() {
-			wanted = knowsOf(&d.State, id, late.AlarmKey)
+			wanted = wasToldOpen(&d.State, id, late.AlarmKey)
 			late.Event = w.Event
 		}
-		if wanted && !joinWaiting(d, id, late.AlarmKey) {
+		if wanted && !mergeIntoQueuedMessage(d, id, late.AlarmKey) {
 			d.PutDelivery(late)
 		}
 		if d.Full() && i+1 < len(to) {
@@ -211,7 +211,7 @@ func sendWithheld(d *state.Draft, w *state.Withheld) {
 }
 
 // narrowed returns a suppressed event with only those of its subscriptions for which it still holds.
-func narrowed(w *state.Withheld, subs []string) json.RawMessage {
+func withSubscriptions(w *state.WithheldEvent, subs []string) json.RawMessage {
 	e := w.Parsed
 	if len(subs) == 0 || len(subs) >= len(e.Data.Subscriptions) {
 		return w.Event
@@ -221,18 +221,18 @@ func narrowed(w *state.Withheld, subs []string) json.RawMessage {
 }
 
 // lateBeginning returns a suppressed beginning without what has ended. The silence has dropped the events that said so.
-func lateBeginning(s *state.State, w *state.Withheld) json.RawMessage {
+func delayedStartEvent(s *state.State, w *state.WithheldEvent) json.RawMessage {
 	e := w.Parsed
 	p := s.Peers.Get(w.Peer())
 	if e.Type != model.EventOrphanDetected || p == nil {
-		return narrowed(w, stillAlarmed(s, &e))
+		return withSubscriptions(w, stillAlarmed(s, &e))
 	}
 	named := state.Set(e.Data.OrphanIDs)
 	open := map[string]bool{}
 	for o := range p.Episode.Open() {
 		open[o.Subscription] = open[o.Subscription] || named[o.ID]
 	}
-	isOpen := isOpen(s, w.Peer())
+	isOpen := openOrphanFilter(s, w.Peer())
 	ended := func(sub string) bool { return !open[sub] }
 	data := &e.Data
 	data.OrphanIDs = slices.DeleteFunc(slices.Clone(data.OrphanIDs), func(id string) bool { return !isOpen(id) })
@@ -249,13 +249,13 @@ func lateBeginning(s *state.State, w *state.Withheld) json.RawMessage {
 func encode(e *model.Event) json.RawMessage {
 	text, err := json.Marshal(e)
 	if err != nil {
-		panic(err) // Emit has encoded it before
+		panic(err) // cannot happen: Emit has encoded this event before
 	}
 	return text
 }
 
 // isOpen returns a function that reports whether an id belongs to one of a peer's unresolved orphans.
-func isOpen(s *state.State, name string) func(id string) bool {
+func openOrphanFilter(s *state.State, name string) func(id string) bool {
 	open := map[string]bool{}
 	if p := s.Peers.Get(name); p != nil {
 		for o := range p.Episode.Open() {

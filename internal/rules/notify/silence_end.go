@@ -18,38 +18,38 @@ func isEnd(t model.EventType) bool {
 
 // withholdEnd stores an alarm's ending event that a silence has suppressed. A chat may know of that alarm although its
 // beginning was suppressed too, because messages count all of a group's failures. So one ending is kept for each alarm.
-func withholdEnd(d *state.Draft, w *state.Withheld) {
+func withholdEnd(d *state.Draft, w *state.WithheldEvent) {
 	w.End = true
 	w.OnlyTopics = wasNeverTold(d, w)
-	if !w.OnlyTopics || AlarmOf(w.Parsed.Type) != nil && !d.Withheld.HasEndLike(w) {
+	if !w.OnlyTopics || AlarmOf(w.Parsed.Type) != nil && !d.Withheld.HasSimilarEnd(w) {
 		d.PutWithheld(w)
 	}
 }
 
 // wasNeverTold reports whether the beginnings of all that an event ends are still suppressed.
-func wasNeverTold(d *state.Draft, end *state.Withheld) bool {
+func wasNeverTold(d *state.Draft, end *state.WithheldEvent) bool {
 	untold := map[string]bool{}
 	found := false
 	for _, w := range beginningsOf(d, &end.Parsed) {
 		found = found || !w.Known
-		for _, part := range partsOf(&w.Parsed) {
+		for _, part := range subjectsOf(&w.Parsed) {
 			untold[part] = untold[part] || !w.Known
 		}
 	}
-	return found && !slices.ContainsFunc(partsOf(&end.Parsed), func(part string) bool { return !untold[part] })
+	return found && !slices.ContainsFunc(subjectsOf(&end.Parsed), func(part string) bool { return !untold[part] })
 }
 
 // beginningsOf returns the suppressed beginnings of an event's matter.
-func beginningsOf(d *state.Draft, e *model.Event) []*state.Withheld {
+func beginningsOf(d *state.Draft, e *model.Event) []*state.WithheldEvent {
 	if d.Withheld.Len() == 0 {
 		return nil
 	}
 	return slices.DeleteFunc(d.Withheld.AboutPeer(state.Name(e.Data.Group, e.Data.InstanceID)),
-		func(w *state.Withheld) bool { return familyOf(w.Parsed.Type) != familyOf(e.Type) })
+		func(w *state.WithheldEvent) bool { return eventFamily(w.Parsed.Type) != eventFamily(e.Type) })
 }
 
 // isRepeat reports whether a beginning names a trouble from before a silence. A peer's events repeat the earlier names.
-func isRepeat(d *state.Draft, s *state.Silence, e *model.Event) bool {
+func predatesSilence(d *state.Draft, s *state.Silence, e *model.Event) bool {
 	if e.Type != model.EventOrphanDetected {
 		return d.PeerAlarms.Of(e.Data.Group, e.Data.InstanceID, e.Type).Raised()
 	}
@@ -64,17 +64,18 @@ func isRepeat(d *state.Draft, s *state.Silence, e *model.Event) bool {
 }
 
 // noteTold marks the suppressed beginnings that an event repeats, although no silence matches it.
-func noteTold(d *state.Draft, e *model.Event) {
-	if e.Data.InstanceID != "" && familyOf(e.Type) != "" && !isEnd(e.Type) {
+func markRepeatedAsKnown(d *state.Draft, e *model.Event) {
+	if e.Data.InstanceID != "" && eventFamily(e.Type) != "" && !isEnd(e.Type) {
 		markKnown(d, e)
 	}
 }
 
 // markKnown marks the suppressed beginnings that share a part with an event.
 func markKnown(d *state.Draft, e *model.Event) {
-	parts := state.Set(partsOf(e))
+	parts := state.Set(subjectsOf(e))
 	for _, w := range beginningsOf(d, e) {
-		repeated := len(parts) == 0 || slices.ContainsFunc(partsOf(&w.Parsed), func(p string) bool { return parts[p] })
+		repeated := len(parts) == 0 ||
+			slices.ContainsFunc(subjectsOf(&w.Parsed), func(p string) bool { return parts[p] })
 		if repeated && !w.Known && !d.Full() {
 			known := *w
 			known.Known = true
@@ -84,7 +85,7 @@ func markKnown(d *state.Draft, e *model.Event) {
 }
 
 // lateEnd returns a suppressed end without the subscriptions that have the alarm again. It is nil if none is left.
-func lateEnd(s *state.State, w *state.Withheld) json.RawMessage {
+func delayedEndEvent(s *state.State, w *state.WithheldEvent) json.RawMessage {
 	e := w.Parsed
 	alarm := AlarmOf(e.Type)
 	if alarm == nil {
@@ -99,11 +100,11 @@ func lateEnd(s *state.State, w *state.Withheld) json.RawMessage {
 	if w.OnlyTopics || len(ended) == 0 || raisedAgain {
 		return nil
 	}
-	return narrowed(w, ended)
+	return withSubscriptions(w, ended)
 }
 
 // knowsOf reports whether people's last message about a topic says that its alarm is open.
-func knowsOf(s *state.State, webhook string, alarmKey state.AlarmKey) bool {
-	last := s.Deliveries.About(webhook, alarmKey, state.DeliveryDelivered)
+func wasToldOpen(s *state.State, webhook string, alarmKey state.AlarmKey) bool {
+	last := s.Deliveries.MessageAbout(webhook, alarmKey, state.DeliveryDelivered)
 	return last != nil && last.Told > 0
 }

@@ -38,9 +38,9 @@ type Interruption struct {
 }
 
 // NoteSuspension adds an interruption to the measure, and raises or ends its alarm.
-func NoteSuspension(d *state.Draft, i Interruption) {
+func UpdateSuspensionAlarm(d *state.Draft, i Interruption) {
 	old := d.Suspensions.Current()
-	wasRaised := suspendedDetection(&d.State) != nil
+	wasRaised := raisedSuspensionAlarm(&d.State) != nil
 	if !d.Now.Before(i.WorksAt) || !wasRaised && IsBusAlarmOpen(&d.State) {
 		if old != nil {
 			d.PutSuspension(nil)
@@ -68,7 +68,7 @@ func NoteSuspension(d *state.Draft, i Interruption) {
 	}
 }
 
-func suspendedDetection(s *state.State) *state.ServiceAlarm {
+func raisedSuspensionAlarm(s *state.State) *state.ServiceAlarm {
 	if r := s.Suspensions.Current(); r != nil && r.Raised {
 		return &r.ServiceAlarm
 	}

@@ -56,8 +56,8 @@ func TestNoteSuspension_AddsUpInterruptionsUntilDetectionHasWorked(t *testing.T)
 				newest.WorksAt = now.Add(time.Duration(c.steady) * time.Second)
 			}
 			d.Open(now)
-			NoteBusTrouble(d, map[bool]error{true: assert.AnError}[c.busIsDown])
-			NoteSuspension(d, newest)
+			UpdateBusAlarm(d, map[bool]error{true: assert.AnError}[c.busIsDown])
+			UpdateSuspensionAlarm(d, newest)
 			for _, e := range d.Emitted() {
 				got = append(got, fmt.Sprint(second, " ", e.Type))
 				assert.Equal(t, !RaisesAlarm(e.Type), CanWarnPeople(&d.State), name)

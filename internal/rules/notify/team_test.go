@@ -15,7 +15,7 @@ func TestWants_ATeamsWebhookGetsNoEventOfTheService(t *testing.T) {
 	w := &state.Webhook{Enabled: true, EventTypes: []string{"*"}, Groups: []string{"own"}, OfTeam: true}
 	for group, want := range map[string]bool{"own": true, "other": false, "": false} {
 		e := &model.Event{Type: model.EventWebhookDisabled, Data: model.EventData{Group: group}}
-		assert.Equal(t, want, wants(new(state.New()), w, e), group)
+		assert.Equal(t, want, wantsEvent(new(state.New()), w, e), group)
 	}
 }
 

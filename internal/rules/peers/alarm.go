@@ -26,13 +26,13 @@ func UpdateAlarms(d *state.Draft, name string, p *state.Peer) {
 	group, id := state.SplitName(name)
 	for _, kind := range []struct {
 		raised, ended model.EventType
-		find          func(*alarm, *state.Peer)
+		find          func(*alarmBuilder, *state.Peer)
 	}{
-		{model.EventSubscriptionOrphaned, model.EventSubscriptionOrphanedEnded, (*alarm).findOrphans},
-		{model.EventSubscriptionOverdue, model.EventSubscriptionOverdueEnded, (*alarm).findOverdue},
-		{model.EventSubscriptionStuck, model.EventSubscriptionStuckEnded, (*alarm).findStuck},
+		{model.EventSubscriptionOrphaned, model.EventSubscriptionOrphanedEnded, (*alarmBuilder).findOrphans},
+		{model.EventSubscriptionOverdue, model.EventSubscriptionOverdueEnded, (*alarmBuilder).findOverdue},
+		{model.EventSubscriptionStuck, model.EventSubscriptionStuckEnded, (*alarmBuilder).findStuck},
 	} {
-		a := alarm{d: d, old: d.PeerAlarms.Of(group, id, kind.raised)}
+		a := alarmBuilder{d: d, old: d.PeerAlarms.Of(group, id, kind.raised)}
 		a.PeerAlarm = state.PeerAlarm{Group: group, InstanceID: id, Kind: kind.raised}
 		if p != nil {
 			kind.find(&a, p)
@@ -60,27 +60,27 @@ func RaiseDueAlarms(d *state.Draft) {
 }
 
 // alarm is the record that a peer should have now.
-type alarm struct {
+type alarmBuilder struct {
 	state.PeerAlarm
 
 	d   *state.Draft
 	old *state.PeerAlarm
 }
 
-func (a *alarm) findOrphans(p *state.Peer) {
+func (a *alarmBuilder) findOrphans(p *state.Peer) {
 	a.findLostGroup(p)
 	usesClaims := a.d.UsesClaims(p.Group)
 	for o := range p.Episode.Open() {
 		if hasOtherAlarm(&a.d.State, p.Group, o.Subscription) {
 			continue
 		}
-		if at := DismissalOf(a.d, p.RefTo(o)); !at.IsZero() {
+		if at := DismissalTime(a.d, p.RefTo(o)); !at.IsZero() {
 			a.checkAgainAt(at)
 		}
-		if !usesClaims && !a.d.InOpenRange(p.Group, o.Subscription) && !a.old.Names(o.Subscription) {
-			continue // no worker offers it any more; one that is offered is a member that a restore has dropped
+		if !usesClaims && !a.d.InOpenRange(p.Group, o.Subscription) && !a.old.Covers(o.Subscription) {
+			continue // no worker offers it any more. If one did, it would be a member that a restore has lost
 		}
-		if ref := p.RefTo(o); !ref.Covered() && a.isLate(ref.StoppedAt(), a.old.Names(o.Subscription)) {
+		if ref := p.RefTo(o); !ref.Covered() && a.checkDue(ref.StoppedAt(), a.old.Covers(o.Subscription)) {
 			a.raise(ref.StoppedAt(), o.Subscription)
 		}
 	}
@@ -88,26 +88,26 @@ func (a *alarm) findOrphans(p *state.Peer) {
 
 // hasOtherAlarm reports whether subscription.unserved or the alarm of a crash loop covers an orphan.
 func hasOtherAlarm(s *state.State, group, sub string) bool {
-	return s.Wanted(group, sub) || s.Placements.Get(state.Name(group, sub)) != nil || s.Crashes.Of(group, sub).Loops()
+	return s.Wanted(group, sub) || s.Placements.Get(state.Name(group, sub)) != nil || s.Crashes.Of(group, sub).IsLoop()
 }
 
-func (a *alarm) findOverdue(p *state.Peer) {
-	if p.Overdue && a.isLate(model.Later(p.Drain.Deadline, p.Drain.ResumedAt), a.old.Raised()) {
+func (a *alarmBuilder) findOverdue(p *state.Peer) {
+	if p.Overdue && a.checkDue(model.Later(p.Drain.Deadline, p.Drain.ResumedAt), a.old.Raised()) {
 		a.raise(p.Drain.Deadline, p.Reported...)
 	}
 }
 
-func (a *alarm) findStuck(p *state.Peer) {
+func (a *alarmBuilder) findStuck(p *state.Peer) {
 	if p.Stuck != nil {
 		a.raise(p.Stuck.Since, p.Reported...)
 	}
 }
 
 // isLate reports whether a cause has lasted long enough. If not, it notes when it will have.
-func (a *alarm) isLate(since time.Time, raised bool) bool {
+func (a *alarmBuilder) checkDue(since time.Time, raised bool) bool {
 	alertAfter := a.d.Workloads.Of(a.Group).AlertAfter
 	due := model.Later(since.Add(alertAfter), a.d.QuietUntil).UTC()
-	if raised && !a.isAllowedAgain(alertAfter) || !a.d.Now.Before(due) {
+	if raised && !a.wasAlertAfterRaised(alertAfter) || !a.d.Now.Before(due) {
 		return true
 	}
 	a.checkAgainAt(due)
@@ -115,18 +115,18 @@ func (a *alarm) isLate(since time.Time, raised bool) bool {
 }
 
 // isAllowedAgain reports whether a team has raised alert_after above the age of an open alarm's cause.
-func (a *alarm) isAllowedAgain(alertAfter time.Duration) bool {
+func (a *alarmBuilder) wasAlertAfterRaised(alertAfter time.Duration) bool {
 	w := a.d.Workloads.Get(a.Group)
 	return w != nil && w.UpdatedAt.After(a.old.Since) && a.d.Now.Before(a.old.Since.Add(alertAfter))
 }
 
-func (a *alarm) checkAgainAt(due time.Time) {
+func (a *alarmBuilder) checkAgainAt(due time.Time) {
 	if a.Due.IsZero() || due.Before(a.Due) {
 		a.Due = due
 	}
 }
 
-func (a *alarm) raise(since time.Time, subs ...string) {
+func (a *alarmBuilder) raise(since time.Time, subs ...string) {
 	if a.Since.IsZero() || since.Before(a.Since) {
 		a.Since = since
 	}
@@ -134,20 +134,20 @@ func (a *alarm) raise(since time.Time, subs ...string) {
 }
 
 // detail names the crashes or the refusal behind the orphans' alarm, or is "".
-func (a *alarm) detail() string {
+func (a *alarmBuilder) detail() string {
 	if a.Kind != model.EventSubscriptionOrphaned {
 		return ""
 	}
-	for streak := range a.d.Crashes.AlarmedAs(a.Group, a.InstanceID) {
-		return model.ClipDetail(state.CrashLoopDetail + streak.String())
+	for streak := range a.d.Crashes.LoopsWithAlarmID(a.Group, a.InstanceID) {
+		return model.TruncateDetail(state.CrashLoopDetail + streak.String())
 	}
 	if r := a.d.Refusals.Of(model.PeerKey{Group: a.Group, InstanceID: a.InstanceID}, model.MessageHeartbeat); r != nil {
-		return model.ClipDetail(r.String())
+		return model.TruncateDetail(r.String())
 	}
 	return ""
 }
 
-func (a *alarm) store(ended model.EventType) {
+func (a *alarmBuilder) store(ended model.EventType) {
 	slices.Sort(a.Subscriptions)
 	var record *state.PeerAlarm
 	if a.Raised() || !a.Due.IsZero() {
@@ -157,11 +157,11 @@ func (a *alarm) store(ended model.EventType) {
 		return
 	}
 	data := model.EventData{Group: a.Group, InstanceID: a.InstanceID}
-	isNew := func(sub string) bool { return !a.old.Names(sub) }
+	isNew := func(sub string) bool { return !a.old.Covers(sub) }
 	if a.Raised() && (!a.old.Raised() || slices.ContainsFunc(a.Subscriptions, isNew) || a.Unnamed && isNew("")) {
 		data.Subscriptions = a.Subscriptions
 		data.Detail = a.detail()
-		a.d.Emit(a.Kind, data) // before the record, from which a silence learns whether the event is a repeat
+		a.d.Emit(a.Kind, data)
 	}
 	a.d.PutPeerAlarm(a.Name(), record)
 	if a.old.Raised() && !a.Raised() {

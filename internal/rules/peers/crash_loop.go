@@ -30,8 +30,8 @@ import (
 const loopCrashes = 3
 
 // noteEndInStreaks queues a process's end for UpdateCrashes.
-func noteEndInStreaks(d *state.Draft, old, p *state.Peer, end *state.ProcessEnd) {
-	if !old.ChoosesItsWork() || d.Crashes.Len() == 0 && end.How != state.Crashed {
+func queueExitForStreaks(d *state.Draft, old, p *state.Peer, end *state.ProcessEnd) {
+	if !old.IsWatched() || d.Crashes.Len() == 0 && end.How != state.Crashed {
 		return
 	}
 	// A new process may report its work only after its start, so what it has dropped is its work too.
@@ -48,7 +48,7 @@ func noteEndInStreaks(d *state.Draft, old, p *state.Peer, end *state.ProcessEnd)
 	if continuesNone && old.HasWatchedVersion() {
 		work = append(work, state.AnyWork)
 	}
-	noteCrash(d, old, end, work)
+	queueCrash(d, old, end, work)
 }
 
 // countedAtTimeout returns the subscriptions against which a stale peer's crash counts at once. A first crash waits
@@ -66,8 +66,8 @@ func countedAtTimeout(d *state.Draft, p *state.Peer) []string {
 
 // noteCrash queues an end, which may be nil, if it counts as a crash in a streak. A worker may have more subscriptions
 // than fit into one ledger entry.
-func noteCrash(d *state.Draft, p *state.Peer, end *state.ProcessEnd, subs []string) {
-	if end != nil && end.ShortLived && p.ChoosesItsWork() && p.Incarnation != "" && !p.StartedAt.IsZero() {
+func queueCrash(d *state.Draft, p *state.Peer, end *state.ProcessEnd, subs []string) {
+	if end != nil && end.ShortLived && p.IsWatched() && p.Incarnation != "" && !p.StartedAt.IsZero() {
 		d.EnqueueStreaks(p.Name(), subs, end)
 	}
 }
@@ -83,7 +83,7 @@ func (r Rules) UpdateCrashes(d *state.Draft, m state.DirtyPeer, p *state.Peer) {
 		if old := d.Crashes.Of(group, sub); old != nil {
 			streak = *old
 		} else if p != nil && p.Crashes != nil && !p.Gone() {
-			adoptCrashes(&streak, p)
+			migrateCrashCount(&streak, p)
 		}
 		if m.End != nil {
 			r.countEnd(d, &streak, m.End)
@@ -97,7 +97,7 @@ func (r Rules) UpdateCrashes(d *state.Draft, m state.DirtyPeer, p *state.Peer) {
 }
 
 // adoptCrashes continues the count of version 523d3a9, which kept it in the peer's record.
-func adoptCrashes(streak *state.CrashStreak, p *state.Peer) {
+func migrateCrashCount(streak *state.CrashStreak, p *state.Peer) {
 	streak.Count = p.Crashes.Count
 	streak.Since = p.Crashes.Since
 	streak.Last = state.Crash{
@@ -123,14 +123,14 @@ func (r Rules) countEnd(d *state.Draft, streak *state.CrashStreak, end *state.Pr
 			last.Incarnation = "" // so that it is subtracted only once
 		}
 	case state.EndedInOrder:
-		stillLoops := streak.Loops() && d.Now.Sub(last.EndedAt) < r.Timeout(streak.Group)+state.SteadyAfter
+		stillLoops := streak.IsLoop() && d.Now.Sub(last.EndedAt) < r.Timeout(streak.Group)+state.SteadyAfter
 		// An old version that scales down says nothing about the new one, unless that was the last worker.
 		if isLater && !stillLoops && (end.Version == last.Version || len(workersOf(d, streak)) == 0) {
 			*streak = state.CrashStreak{Group: streak.Group, Subscription: streak.Subscription}
 		}
 	case state.Crashed:
 		ranTogether := !isLater || end.BeganAt.Before(last.EndedAt)
-		if !ranTogether && (end.Version == last.Version || !anyHasLasted(d, workersOf(d, streak), end.Version)) {
+		if !ranTogether && (end.Version == last.Version || !anyIsStable(d, workersOf(d, streak), end.Version)) {
 			countCrash(streak, &end.Crash)
 		}
 	}
@@ -159,7 +159,7 @@ func (r Rules) storeStreak(d *state.Draft, streak *state.CrashStreak) {
 	old := d.Crashes.Get(name)
 	if streak.Count+streak.DormantCount <= 0 || !isStillNeeded(d, streak) || r.reviewStreak(d, streak) {
 		streak = nil
-	} else if !streak.Loops() && streak.Count >= loopCrashes &&
+	} else if !streak.IsLoop() && streak.Count >= loopCrashes &&
 		streak.Last.EndedAt.Sub(streak.Since) >= d.Workloads.Of(group).AlertAfter {
 		streak.AlarmID = streak.Last.ID
 	}
@@ -168,19 +168,19 @@ func (r Rules) storeStreak(d *state.Draft, streak *state.CrashStreak) {
 	}
 	d.PutCrashStreak(name, streak)
 	for _, changed := range []*state.CrashStreak{old, streak} {
-		if old.Loops() == streak.Loops() || !changed.Loops() {
+		if old.IsLoop() == streak.IsLoop() || !changed.IsLoop() {
 			continue
 		}
 		d.EnqueueAlarms(state.Name(group, changed.AlarmID))
-		if former := d.Peers.OrphanOwner(group, changed.Subscription); former != nil { // a loop stands for its orphan
+		if former := d.Peers.OrphanOwner(group, changed.Subscription); former != nil {
 			d.EnqueueAlarms(former.Name())
 		}
 	}
 }
 
 // findCrashLoops adds the crash loops that are reported under the alarm's instance id. Its peer may be gone.
-func (a *alarm) findCrashLoops() {
-	for streak := range a.d.Crashes.AlarmedAs(a.Group, a.InstanceID) {
+func (a *alarmBuilder) findCrashLoops() {
+	for streak := range a.d.Crashes.LoopsWithAlarmID(a.Group, a.InstanceID) {
 		if streak.Subscription == state.AnyWork {
 			a.Unnamed = true
 			a.raise(streak.Since)

@@ -31,7 +31,7 @@ func isStillNeeded(d *state.Draft, streak *state.CrashStreak) bool {
 	if sub == state.AnyWork {
 		return d.Peers.CountWatched(group) > 0 || d.Peers.LookUp(group, streak.Last.ID) != nil
 	}
-	return d.Peers.HasChosen(group, sub) && d.Row(group, sub) != state.RowPaused
+	return d.Peers.IsWatchedSubscription(group, sub) && d.Row(group, sub) != state.RowPaused
 }
 
 // reviewStreak makes a streak dormant, or reports that it is over. It sets when to look again.
@@ -45,26 +45,27 @@ func (r Rules) reviewStreak(d *state.Draft, streak *state.CrashStreak) (over boo
 	for _, p := range workersOf(d, streak) {
 		switch {
 		case p.Version() == streak.Last.Version:
-			if r.awaitLasting(d, streak, p, p.Start()) {
+			if r.isStableOrSchedule(d, streak, p, p.ProcessStart()) {
 				return true
 			}
 			present = true
 		case len(p.Serves) > 0:
 			streak.Covered = true
 			replaced = replaced || !p.WorksSince().Before(streak.Last.EndedAt) &&
-				r.awaitLasting(d, streak, p, p.WorksSince())
+				r.isStableOrSchedule(d, streak, p, p.WorksSince())
 		}
 	}
 	// Nobody takes over work that is named after its worker. With dismiss_after, nobody needs to.
 	streak.Covered = streak.Covered || d.Workloads.Of(streak.Group).DismissAfter > 0 &&
 		othersWork(&d.State, streak.Group, streak.Last.Version, time.Time{})
-	if streak.IsOpen() && !present && (replaced || streak.Covered && awaitTime(d, streak, r.goneAt(d, streak))) {
+	if streak.IsOpen() && !present &&
+		(replaced || streak.Covered && reachedOrSchedule(d, streak, r.goneAt(d, streak))) {
 		streak.DormantSince = d.Now.UTC()
 		streak.DormantCount = streak.Count
 		streak.Count = 0
 		streak.AlarmID = ""
 	}
-	return !streak.IsOpen() && awaitTime(d, streak, streak.DormantSince.Add(longestPause))
+	return !streak.IsOpen() && reachedOrSchedule(d, streak, streak.DormantSince.Add(longestPause))
 }
 
 // goneAt returns when a scheduler would have restarted the crashed version. A new leader has heard nobody yet.
@@ -75,7 +76,7 @@ func (r Rules) goneAt(d *state.Draft, streak *state.CrashStreak) time.Time {
 }
 
 // awaitTime reports whether a time has come. If not, the streak is reviewed by then.
-func awaitTime(d *state.Draft, streak *state.CrashStreak, at time.Time) bool {
+func reachedOrSchedule(d *state.Draft, streak *state.CrashStreak, at time.Time) bool {
 	if at.After(d.Now) && (streak.Due.IsZero() || at.Before(streak.Due)) {
 		streak.Due = at.UTC()
 	}
@@ -83,9 +84,9 @@ func awaitTime(d *state.Draft, streak *state.CrashStreak, at time.Time) bool {
 }
 
 // awaitLasting is hasLasted, and has the streak reviewed when that may have changed.
-func (r Rules) awaitLasting(d *state.Draft, streak *state.CrashStreak, p *state.Peer, since time.Time) bool {
-	return awaitTime(d, streak, since.Add(state.SteadyAfter)) &&
-		(hasLasted(d, p, since) || awaitTime(d, streak, r.afterNextHeartbeat(d, p.Group)))
+func (r Rules) isStableOrSchedule(d *state.Draft, streak *state.CrashStreak, p *state.Peer, since time.Time) bool {
+	return reachedOrSchedule(d, streak, since.Add(state.SteadyAfter)) &&
+		(isStableSince(d, p, since) || reachedOrSchedule(d, streak, r.afterNextHeartbeat(d, p.Group)))
 }
 
 // afterNextHeartbeat returns a time by which a living worker of a group has sent another heartbeat.
@@ -95,13 +96,13 @@ func (r Rules) afterNextHeartbeat(d *state.Draft, group string) time.Time {
 
 // hasLasted reports whether a worker has sent heartbeats for a minute since a time. A dead process stays healthy for a
 // timeout, so the present time proves nothing.
-func hasLasted(d *state.Draft, p *state.Peer, since time.Time) bool {
+func isStableSince(d *state.Draft, p *state.Peer, since time.Time) bool {
 	return d.LastHeard(p).Sub(since) >= state.SteadyAfter
 }
 
-func anyHasLasted(d *state.Draft, workers []*state.Peer, version string) bool {
+func anyIsStable(d *state.Draft, workers []*state.Peer, version string) bool {
 	return slices.ContainsFunc(workers,
-		func(p *state.Peer) bool { return p.Version() == version && hasLasted(d, p, p.Start()) })
+		func(p *state.Peer) bool { return p.Version() == version && isStableSince(d, p, p.ProcessStart()) })
 }
 
 // workersOf returns the healthy workers that can end a streak, or a sample of them.

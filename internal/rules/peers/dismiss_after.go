@@ -21,7 +21,7 @@ const dismissedByTimer = "the workload's dismiss_after has passed"
 
 // DismissalOf returns when the workload's dismiss_after ends an unresolved orphan, or zero if it does not. After an
 // outage of the service, the workers first get time to report.
-func DismissalOf(d *state.Draft, o state.OrphanRef) time.Time {
+func DismissalTime(d *state.Draft, o state.OrphanRef) time.Time {
 	after := d.Workloads.Of(o.Group).DismissAfter
 	if after == 0 || o.Covered() || hasOtherAlarm(&d.State, o.Group, o.Subscription) {
 		return time.Time{}
@@ -37,14 +37,14 @@ func dismissExpired(d *state.Draft, name string) {
 	}
 	p := *old
 	expired := func(o *state.Orphan) bool {
-		if at := DismissalOf(d, old.RefTo(o)); at.IsZero() || at.After(d.Now) {
+		if at := DismissalTime(d, old.RefTo(o)); at.IsZero() || at.After(d.Now) {
 			return false
 		}
 		o.Reason = dismissedByTimer
 		return true
 	}
 	if resolve(d, &p, model.ResolvedDismissed, "", expired) {
-		crashed := p.TimedOut() || p.Failed()
+		crashed := p.TimedOut() || p.AnnouncedFailure()
 		p.LastOfGroup = crashed && !hasHealthyPeer(d, p.Group)
 		putPeer(d, &p)
 	}
@@ -52,9 +52,10 @@ func dismissExpired(d *state.Draft, name string) {
 
 // noteIdleLastOfGroup must be called after a peer has departed. An idle peer, such as a standby or one that was still
 // starting, leaves no orphan whose dismissal could set the flag.
-func noteIdleLastOfGroup(d *state.Draft, p *state.Peer) {
-	if d.Workloads.Of(p.Group).DismissAfter == 0 || !p.ChoosesItsWork() || len(p.Episode.Orphans) > 0 ||
-		!p.TimedOut() && !p.Failed() || hasHealthyPeer(d, p.Group) || len(d.Workloads.Of(p.Group).Subscriptions) > 0 {
+func flagIdleLastOfGroup(d *state.Draft, p *state.Peer) {
+	if d.Workloads.Of(p.Group).DismissAfter == 0 || !p.IsWatched() || len(p.Episode.Orphans) > 0 ||
+		!p.TimedOut() && !p.AnnouncedFailure() ||
+		hasHealthyPeer(d, p.Group) || len(d.Workloads.Of(p.Group).Subscriptions) > 0 {
 		return
 	}
 	last := *p
@@ -90,17 +91,17 @@ func endLastOfGroup(d *state.Draft, old *state.Peer) *state.Peer {
 }
 
 // findLostGroup keeps the dismissed orphans of a group's last worker in its alarm.
-func (a *alarm) findLostGroup(p *state.Peer) {
+func (a *alarmBuilder) findLostGroup(p *state.Peer) {
 	if !p.LastOfGroup || p.Episode == nil {
 		return
 	}
-	if len(p.Episode.Orphans) == 0 && a.isLate(model.Later(p.Since, p.Episode.DelayedUntil), a.old.Names("")) {
+	if len(p.Episode.Orphans) == 0 && a.checkDue(model.Later(p.Since, p.Episode.DelayedUntil), a.old.Covers("")) {
 		a.Unnamed = true
 		a.raise(p.Since)
 	}
 	for i := range p.Episode.Orphans {
 		o := p.RefTo(&p.Episode.Orphans[i])
-		if o.Reason == dismissedByTimer && a.isLate(o.StoppedAt(), a.old.Names(o.Subscription)) {
+		if o.Reason == dismissedByTimer && a.checkDue(o.StoppedAt(), a.old.Covers(o.Subscription)) {
 			a.raise(o.StoppedAt(), o.Subscription)
 		}
 	}

@@ -69,13 +69,15 @@ func (r Rules) endDrain(d *state.Draft, name string) {
 	r.markDeparted(d, &p, model.StatusTerminated, model.EventPeerTerminated)
 }
 
-func busy(hb *model.Heartbeat) bool { return finishing(hb) || len(hb.Subscriptions) > 0 }
+func hasWork(hb *model.Heartbeat) bool { return hasWorkInFlight(hb) || len(hb.Subscriptions) > 0 }
 
-func finishing(hb *model.Heartbeat) bool { return hb.InFlightCount > 0 || len(hb.Pending) > 0 }
+func hasWorkInFlight(hb *model.Heartbeat) bool { return hb.InFlightCount > 0 || len(hb.Pending) > 0 }
 
-// idle reports whether a heartbeat says that no work is left. An absent in_flight_count or subscriptions field does not
-// count as zero.
-func idle(hb *model.Heartbeat) bool { return hb.HasInFlight && hb.HasSubscriptions && !busy(hb) }
+// reportsNoWork reports whether a heartbeat says that no work is left. An absent in_flight_count or subscriptions field
+// does not count as zero.
+func reportsNoWork(hb *model.Heartbeat) bool {
+	return hb.HasInFlight && hb.HasSubscriptions && !hasWork(hb)
+}
 
 // inTransit is how long a process's heartbeats may still arrive after it has reported that it finished. A heartbeat
 // with work that arrives later is probably from a new process.
@@ -85,33 +87,33 @@ const inTransit = time.Second
 // does not make the peer healthy again.
 func (r Rules) heartbeatInDrain(d *state.Draft, old, p *state.Peer, hb *model.Heartbeat, seen *model.Seen) {
 	over := p.Status == model.StatusTerminated
-	if seen.Newest && idle(hb) && (over || seen.Worked) && p.Drain.FinishedAt.IsZero() {
+	if seen.Newest && reportsNoWork(hb) && (over || seen.Worked) && p.Drain.FinishedAt.IsZero() {
 		drain := *p.Drain
 		drain.FinishedAt = d.Now.UTC()
 		p.Drain = &drain
 	}
 	if over && seen.Newest {
 		done := p.Drain.FinishedAt
-		p.WorkFinished = !done.IsZero() && (!busy(hb) || p.Drain.Final && d.Now.Sub(done) < inTransit)
-		p.Overdue = done.IsZero() && (finishing(hb) || !hb.HasInFlight && len(hb.Subscriptions) > 0)
+		p.WorkFinished = !done.IsZero() && (!hasWork(hb) || p.Drain.Final && d.Now.Sub(done) < inTransit)
+		p.Overdue = done.IsZero() && (hasWorkInFlight(hb) || !hb.HasInFlight && len(hb.Subscriptions) > 0)
 	}
 	if seen.Newest {
-		noteStop(d, old, p, hb)
+		trackStopInDrain(d, old, p, hb)
 	}
-	if begun := begunInDrain(old, p); len(begun) > 0 {
+	if begun := startedDuringDrain(old, p); len(begun) > 0 {
 		reviseEpisode(d, p, begun)
 	} else {
-		putChanged(d, old, p)
+		putIfChanged(d, old, p)
 	}
 	r.endDrain(d, p.Name())
 }
 
 // noteStop records since when a peer has reported no work after its deadline. Such a peer may send heartbeats for ever,
 // as after a deploy that has told it to go quiet and has then failed.
-func noteStop(d *state.Draft, old, p *state.Peer, hb *model.Heartbeat) {
+func trackStopInDrain(d *state.Draft, old, p *state.Peer, hb *model.Heartbeat) {
 	drain := *p.Drain
 	switch {
-	case busy(hb):
+	case hasWork(hb):
 		if !drain.StoppedAt.IsZero() {
 			drain.ResumedAt = d.Now.UTC()
 		}
@@ -144,18 +146,18 @@ func stoppedBefore(old *state.Peer, n *model.Shutdown) time.Time {
 
 // begunInDrain returns the subscriptions that a draining peer reports for the first time. The peer may have started
 // them just as its shutdown began. Their next owners must wait until this peer has stopped them.
-func begunInDrain(old, p *state.Peer) []string {
+func startedDuringDrain(old, p *state.Peer) []string {
 	if !p.Drain.FinishedAt.IsZero() {
 		return nil
 	}
 	// Compute how many more orphans fit into the peer's record.
-	room := roomIn(&state.Peer{Drops: p.Drops, Episode: p.Episode})
+	room := remainingRoom(&state.Peer{Drops: p.Drops, Episode: p.Episode})
 	return slices.DeleteFunc(state.Without(p.Reported, old.Reported, p.Serves),
 		func(sub string) bool { return !room.take(sub) })
 }
 
 // putChanged writes a peer's record unless only LastSeen has changed.
-func putChanged(d *state.Draft, old, p *state.Peer) {
+func putIfChanged(d *state.Draft, old, p *state.Peer) {
 	before := *old
 	before.LastSeen = p.LastSeen
 	if !reflect.DeepEqual(&before, p) {
@@ -183,7 +185,7 @@ func (r Rules) shouldRejoin(d *state.Draft, p *state.Peer, hb *model.Heartbeat, 
 	third := r.Timeout(p.Group) / 3
 	// An idle peer becomes healthy again if it is still sending heartbeats well after its drain ended. A standby worker
 	// is always idle, so the rules cannot wait for it to report work.
-	if !busy(hb) {
+	if !hasWork(hb) {
 		outlivedFinish := p.Drain.Final && arrived.Sub(p.Drain.FinishedAt) >= r.Timeout(p.Group)
 		outlivedNotice := p.Drain.Unconfirmed && len(p.Serves) == 0 && arrived.Sub(p.Drain.Deadline) >= third
 		return outlivedFinish || outlivedNotice
@@ -195,7 +197,7 @@ func (r Rules) shouldRejoin(d *state.Draft, p *state.Peer, hb *model.Heartbeat, 
 	if p.Drain.Unconfirmed && len(hb.Subscriptions) > 0 && len(hb.Pending) == 0 {
 		return arrived.Sub(p.Since) >= third
 	}
-	if finishing(hb) || seen.IdleSince.IsZero() {
+	if hasWorkInFlight(hb) || seen.IdleSince.IsZero() {
 		return false
 	}
 	return arrived.Sub(seen.IdleSince) >= third && (seen.BusyAt.IsZero() || arrived.Sub(seen.BusyAt) >= third)

@@ -13,7 +13,7 @@ import (
 // enough for one ledger entry.
 type dropRoom struct{ names, bytes int }
 
-func roomIn(p *state.Peer) *dropRoom {
+func remainingRoom(p *state.Peer) *dropRoom {
 	limits := model.DefaultLimits()
 	room := &dropRoom{limits.Subscriptions, limits.SubscriptionsBytes}
 	for _, drop := range p.Drops {
@@ -44,7 +44,7 @@ func addDrops(d *state.Draft, p *state.Peer, subs []string, due time.Time) {
 	}
 	outdated := state.Set(subs, p.Serves)
 	p.Drops = slices.DeleteFunc(slices.Clone(p.Drops), func(old state.Drop) bool { return outdated[old.Subscription] })
-	room := roomIn(p)
+	room := remainingRoom(p)
 	for _, sub := range subs {
 		if !d.Peers.Served(p.Group, sub, p.Name()) && room.take(sub) {
 			p.Drops = append(p.Drops, state.Drop{Subscription: sub, Due: due.UTC()})
@@ -118,7 +118,7 @@ func orphanDropped(d *state.Draft, p *state.Peer, subs []string) {
 			Number: p.EpisodeCount, Cause: model.CauseDropped, OpenedAt: d.Now.UTC(), LastSeen: p.LastSeen,
 		}
 	}
-	p.Episode = clone(p.Episode)
+	p.Episode = cloneEpisode(p.Episode)
 	for _, sub := range subs {
 		putOrphan(p.Episode, &state.Orphan{
 			ID: d.ID("orp"), Subscription: sub, State: model.OrphanOpen, OpenedAt: d.Now.UTC(), Dropped: true,
@@ -129,12 +129,12 @@ func orphanDropped(d *state.Draft, p *state.Peer, subs []string) {
 
 // tidyOrphans updates the orphans of a healthy peer. It resolves each orphan that the peer serves again, and moves all
 // resolved orphans to the history. It reports whether it moved any.
-func tidyOrphans(d *state.Draft, p *state.Peer) bool {
+func archiveResolvedOrphans(d *state.Draft, p *state.Peer) bool {
 	if p.Episode == nil {
 		return false
 	}
 	serves := state.Set(p.Serves)
-	room := roomIn(&state.Peer{Drops: p.Drops})
+	room := remainingRoom(&state.Peer{Drops: p.Drops})
 	resolve(d, p, model.ResolvedRecovered, "", func(o *state.Orphan) bool { return serves[o.Subscription] })
 	resolve(d, p, model.ResolvedDismissed, "", func(o *state.Orphan) bool {
 		if !room.take(o.Subscription) {

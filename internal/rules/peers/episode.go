@@ -22,7 +22,7 @@ func (r Rules) markDeparted(d *state.Draft, p *state.Peer, as model.Status, even
 	}
 	a := &state.Episode{Number: p.EpisodeCount + 1, OpenedAt: p.Since}
 	if p.Episode != nil {
-		a = clone(p.Episode)
+		a = cloneEpisode(p.Episode)
 	}
 	// The peer is leaving, but its episode began earlier, when it dropped subscriptions while healthy. Begin a new
 	// episode for the departure, and carry the existing orphans over.
@@ -66,13 +66,13 @@ func (r Rules) markDeparted(d *state.Draft, p *state.Peer, as model.Status, even
 	} else if escalates && len(open) > 0 {
 		d.Emit(model.EventOrphanEscalated, orphanData(d, p, open))
 	}
-	noteIdleLastOfGroup(d, p)
+	flagIdleLastOfGroup(d, p)
 }
 
 // reviseEpisode updates the episode of a draining peer. It copies the drain's current deadline, and adds orphans for
 // the given subscriptions.
 func reviseEpisode(d *state.Draft, p *state.Peer, subs []string) {
-	p.Episode = clone(p.Episode)
+	p.Episode = cloneEpisode(p.Episode)
 	p.Episode.Intent = p.Drain.Intent
 	p.Episode.Deadline = p.Drain.Deadline
 	found := addOrphans(d, p, subs)
@@ -117,7 +117,7 @@ func putOrphan(a *state.Episode, o *state.Orphan) {
 	}
 }
 
-func clone(a *state.Episode) *state.Episode {
+func cloneEpisode(a *state.Episode) *state.Episode {
 	c := *a
 	c.Orphans = slices.Clone(a.Orphans)
 	return &c
@@ -135,7 +135,7 @@ func orphanedSubscriptions(a *state.Episode, in model.OrphanState) (subs []strin
 }
 
 // AnnounceAgain repeats orphan.detected for one of a peer's open orphans.
-func AnnounceAgain(d *state.Draft, p *state.Peer, sub string) {
+func RepeatOrphanDetected(d *state.Draft, p *state.Peer, sub string) {
 	d.Emit(model.EventOrphanDetected, orphanData(d, p, []string{sub}))
 }
 
@@ -194,7 +194,7 @@ func ServingIDs(d *state.Draft, group, sub, except string) (ids []string) {
 
 // noteAbsence keeps the time at which a returning peer had stopped. Otherwise the alarm for an orphan that it has not
 // resumed yet would count from the start of its drain. Placed work has its runs for that.
-func noteAbsence(d *state.Draft, p *state.Peer) {
+func recordAbsence(d *state.Draft, p *state.Peer) {
 	if p.Episode == nil || p.Placement != nil {
 		return
 	}
@@ -205,14 +205,14 @@ func noteAbsence(d *state.Draft, p *state.Peer) {
 	if p.Status != model.StatusStale && p.UndoneDrain != nil {
 		a.StoppedAt = cmp.Or(p.UndoneDrain.StoppedAt, p.UndoneDrain.FinishedAt, a.StoppedAt)
 	}
-	p.Episode = clone(p.Episode)
+	p.Episode = cloneEpisode(p.Episode)
 	p.Episode.Absence = a
 }
 
 // makeHealthy changes a peer's status to healthy, and emits the given event. If the peer serves an orphaned
 // subscription again, the orphan is resolved as recovered.
 func (r Rules) makeHealthy(d *state.Draft, p *state.Peer, event model.EventType) {
-	noteAbsence(d, p)
+	recordAbsence(d, p)
 	enqueueLastOfGroup(d, p.Group)
 	p.LastOfGroup = false
 	from := p.Status
@@ -225,7 +225,7 @@ func (r Rules) makeHealthy(d *state.Draft, p *state.Peer, event model.EventType)
 	emitStatus(d, event, p, from)
 	r.updateYieldRanks(d, p, nil)
 	forgetDrops(p, func(drop state.Drop) bool { return drop.Due.IsZero() })
-	tidyOrphans(d, p)
+	archiveResolvedOrphans(d, p)
 	if from == model.StatusStale {
 		countRecovery(d, p)
 	}

@@ -52,7 +52,7 @@ func mergeFinal(live, last *state.Drain) *state.Drain {
 
 // predates reports whether a shutdown notification was sent before the peer's current process started. It is always
 // false if the notification has an incarnation, because that already identifies the process.
-func predates(p *state.Peer, n *model.Shutdown, clock model.Clock) bool {
+func predatesProcess(p *state.Peer, n *model.Shutdown, clock model.Clock) bool {
 	sent := n.ReceivedAt
 	if !n.InitiatedAt.IsZero() {
 		sent = n.InitiatedAt.Add(clock.Offset)
@@ -65,7 +65,7 @@ func predates(p *state.Peer, n *model.Shutdown, clock model.Clock) bool {
 
 // wasOvertaken reports whether a terminated process sent a heartbeat before its last shutdown notification. On a bus,
 // the two travel apart. No heartbeat is a timeout late, so a wrong clock cannot keep a peer terminated for longer.
-func (r Rules) wasOvertaken(d *state.Draft, p *state.Peer, hb *model.Heartbeat, sentAt time.Time) bool {
+func (r Rules) isLateHeartbeat(d *state.Draft, p *state.Peer, hb *model.Heartbeat, sentAt time.Time) bool {
 	if p.Status != model.StatusTerminated || p.Drain.Unconfirmed || isFromAnotherProcess(p.Drain, hb) ||
 		hb.Timestamp.IsZero() {
 		return false

@@ -16,7 +16,7 @@ func Unchanged(p *state.Peer, hb *model.Heartbeat) bool {
 	if p == nil || p.Stuck != nil || hb.OverBus && !p.OverBus {
 		return false
 	}
-	keepsDraining := p.Status == model.StatusDraining && busy(hb) && p.WorksInDrain() &&
+	keepsDraining := p.Status == model.StatusDraining && hasWork(hb) && p.WorksInDrain() &&
 		!isFromAnotherProcess(p.Drain, hb)
 	if p.Status != model.StatusHealthy && !keepsDraining {
 		return false
@@ -50,28 +50,28 @@ func (r Rules) ApplyHeartbeat(d *state.Draft, hb *model.Heartbeat, alive bool, s
 			return "", err
 		}
 		p := &state.Peer{Group: hb.Group, ID: hb.InstanceID, FirstSeen: d.Now, Transient: hb.Transient}
-		r.noteTimeout(d, p, hb, seen.Timeout)
+		r.recordToldTimeout(d, p, hb, seen.Timeout)
 		r.applyReport(d, p, hb, true)
 		r.makeHealthy(d, p, model.EventPeerJoined)
 		return model.OutcomeAccepted, nil
 	}
 	if isSuperseded(old, hb.Incarnation, hb.Timestamp, alive) {
 		if alive {
-			r.noteIDConflict(d, old, hb)
+			r.recordIDConflict(d, old, hb)
 		}
-		r.noteReplacedHeartbeat(d, hb)
+		r.recordReplacedHeartbeat(d, hb)
 		return model.OutcomeIgnoredStale, nil
 	}
 	p := *old
-	r.noteTimeout(d, &p, hb, seen.Timeout)
+	r.recordToldTimeout(d, &p, hb, seen.Timeout)
 	restarted := hb.Incarnation != "" && p.Incarnation != "" && hb.Incarnation != p.Incarnation
 	if restarted {
 		endStuck(d, &p, nil)
 		supersede(&p, hb.Incarnation, hb.Timestamp)
 		p.Crashes = nil
-		noteCrash(d, old, r.endOfStale(old), slices.Concat(old.Serves, old.Dropped())) // it has a successor now
+		queueCrash(d, old, r.endOfStale(old), slices.Concat(old.Serves, old.Dropped()))
 		p.StartedAt = d.Now.UTC()
-		p.Transient = hb.Transient && departsInOrder(old) // after trouble, events must show the recovery
+		p.Transient = hb.Transient && departsInOrder(old)
 		if seen.Connected {
 			awaitReplaced(d, &p, old.Incarnation)
 		}
@@ -81,7 +81,7 @@ func (r Rules) ApplyHeartbeat(d *state.Draft, hb *model.Heartbeat, alive bool, s
 		// order, whatever its timestamp says.
 		seen.Newest = false
 	}
-	if r.wasOvertaken(d, &p, hb, seen.SentAt) {
+	if r.isLateHeartbeat(d, &p, hb, seen.SentAt) {
 		seen.Newest = false
 	}
 	r.applyReport(d, &p, hb, seen.Newest)
@@ -124,7 +124,7 @@ func (r Rules) applyReport(d *state.Draft, p *state.Peer, hb *model.Heartbeat, n
 	if newest {
 		p.Reported = hb.Subscriptions
 		p.Labels = hb.Labels
-		p.Placement = r.WorkerOf(hb)
+		p.Placement = r.PlacedWorkerFrom(hb)
 		p.Pending = hb.Pending
 		p.HandsOver = handsOver(p, hb)
 	}
@@ -166,7 +166,7 @@ func (r Rules) RecordAsStale(d *state.Draft, k model.PeerKey, firstSeen time.Tim
 }
 
 // NoteLifeline records whether the lifeline of a peer's present process is direct.
-func NoteLifeline(d *state.Draft, name, incarnation string, direct bool) {
+func RecordLifeline(d *state.Draft, name, incarnation string, direct bool) {
 	old := d.Peers.Get(name)
 	if old == nil || old.Incarnation != incarnation {
 		return
@@ -180,7 +180,7 @@ func NoteLifeline(d *state.Draft, name, incarnation string, direct bool) {
 }
 
 // NoteDisconnect records when a peer's connection closed, before its timeout is applied. Its runs end then.
-func NoteDisconnect(d *state.Draft, old *state.Peer, at time.Time) {
+func RecordDisconnect(d *state.Draft, old *state.Peer, at time.Time) {
 	p := *old
 	p.DisconnectedAt = at.UTC()
 	putPeer(d, &p)
@@ -188,7 +188,7 @@ func NoteDisconnect(d *state.Draft, old *state.Peer, at time.Time) {
 
 // WorkerOf extracts the subscriptions that a worker can serve, and its capacity, from a heartbeat. It returns nil if
 // the sender picks its subscriptions itself.
-func (r Rules) WorkerOf(hb *model.Heartbeat) *state.PlacedWorker {
+func (r Rules) PlacedWorkerFrom(hb *model.Heartbeat) *state.PlacedWorker {
 	if hb.CanServe == nil {
 		return nil
 	}
@@ -196,7 +196,7 @@ func (r Rules) WorkerOf(hb *model.Heartbeat) *state.PlacedWorker {
 		OfferID: state.OfferID(hb.CanServe), Capacity: r.MaxServed(), Refusals: hb.Cannot,
 		SeenRevision: uint64(hb.Follows), Prepares: hb.Prepared != nil, Prepared: hb.Prepared, Unproved: hb.Unproved,
 	}
-	w.CrashCause = model.ClipDetail(hb.CrashCause)
+	w.CrashCause = model.TruncateDetail(hb.CrashCause)
 	if hb.Capacity > 0 {
 		w.Capacity = int(min(hb.Capacity, int64(w.Capacity)))
 	}

@@ -29,7 +29,7 @@ func IsEarlierIncarnation(p *state.Peer, incarnation string) bool {
 // noteIDConflict records a heartbeat from a replaced process while the current one is alive. A single heartbeat may
 // have been in transit during the restart. A second one, or one sent after the restart, proves that two processes use
 // the id.
-func (r Rules) noteIDConflict(d *state.Draft, old *state.Peer, hb *model.Heartbeat) {
+func (r Rules) recordIDConflict(d *state.Draft, old *state.Peer, hb *model.Heartbeat) {
 	p := *old
 	now := d.Now.UTC()
 	again := HasIDConflict(old, now, r.Timeout(p.Group))
@@ -61,5 +61,5 @@ func supersede(p *state.Peer, incarnation string, sent time.Time) {
 	p.RestartStamp = sent
 	p.IDConflict = nil
 	p.Replaced = slices.DeleteFunc(slices.Clone(p.Replaced),
-		func(r state.Replaced) bool { return r.Incarnation == incarnation })
+		func(r state.ReplacedProcess) bool { return r.Incarnation == incarnation })
 }

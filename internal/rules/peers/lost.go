@@ -93,7 +93,7 @@ func (r Rules) LostSubscriptions(s *state.State, p *state.Peer, hb *model.Heartb
 	for _, sub := range hb.Subscriptions {
 		c := s.Claims.Get(state.Name(p.Group, sub))
 		x := placedElsewhere(s, p, sub)
-		if onlyDrains && c == nil && x == nil { // without a token, no other holder counts
+		if onlyDrains && c == nil && x == nil {
 			continue
 		}
 		holder := ""

@@ -67,7 +67,7 @@ func isDelayed(d *state.Draft, p *state.Peer) bool { return d.Now.Before(p.Episo
 func OpenDelayed(d *state.Draft) {
 	for old := range state.WhileRoom(d, d.Peers.DelayExpired(d.Now)) {
 		p := *old
-		p.Episode = clone(p.Episode)
+		p.Episode = cloneEpisode(p.Episode)
 		for o := range p.Episode.Open() {
 			// The peer may be healthy again, but without this subscription. Set Dropped in that case, so that the event
 			// below includes the orphan.

@@ -20,30 +20,30 @@ import (
 
 // putPeer writes a peer's record, and records what the change means for its process.
 func putPeer(d *state.Draft, p *state.Peer) {
-	followProcess(d, d.Peers.Get(p.Name()), p)
+	trackProcessEnd(d, d.Peers.Get(p.Name()), p)
 	d.PutPeer(p)
 }
 
 // forgetPeer is putPeer for a record that is removed.
 func forgetPeer(d *state.Draft, name string) {
-	followProcess(d, d.Peers.Get(name), nil)
+	trackProcessEnd(d, d.Peers.Get(name), nil)
 	d.ForgetPeer(name)
 }
 
-func followProcess(d *state.Draft, old, p *state.Peer) {
+func trackProcessEnd(d *state.Draft, old, p *state.Peer) {
 	if old == p {
 		return
 	}
-	end := endOf(d, old, p)
-	followRuns(d, old, p, &end)
-	if end.How != 0 && end.How != endingOf(old) { // a drain has many writes, and only the first is news
-		noteEndInStreaks(d, old, p, new(end))
-		noteEndInRollout(d, old, &end)
+	end := processEndBetween(d, old, p)
+	updateRuns(d, old, p, &end)
+	if end.How != 0 && end.How != exitKindOf(old) { // a drain causes many writes, but its end must be counted only once
+		queueExitForStreaks(d, old, p, new(end))
+		recordExitInRollout(d, old, &end)
 	}
 }
 
 // endOf says how the process in a peer's old record has ended, once p replaces that record. Either may be nil.
-func endOf(d *state.Draft, old, p *state.Peer) state.ProcessEnd {
+func processEndBetween(d *state.Draft, old, p *state.Peer) state.ProcessEnd {
 	if old == nil || p == nil {
 		return state.ProcessEnd{}
 	}
@@ -53,20 +53,20 @@ func endOf(d *state.Draft, old, p *state.Peer) state.ProcessEnd {
 	case old.Status == model.StatusStale && p.Status == model.StatusHealthy && !replaced:
 		return processEnd(old, state.CameBack, old.LastSeen, d.Now)
 	case replaced:
-		return processEnd(old, cmp.Or(endingOf(old), state.Crashed), lastHeard, d.Now)
+		return processEnd(old, cmp.Or(exitKindOf(old), state.Crashed), lastHeard, d.Now)
 	case p.Status == model.StatusStale:
 		lastHeard = model.Later(p.LastSeen, d.PreviousHeartbeat)
 		return processEnd(old, state.Crashed, lastHeard, lastHeard)
 	case p.Drain != nil:
-		return processEnd(old, endingOf(p), d.Now, d.Now)
+		return processEnd(old, exitKindOf(p), d.Now, d.Now)
 	}
-	return state.ProcessEnd{How: endingOf(old)} // it runs, or has restarted without an incarnation
+	return state.ProcessEnd{How: exitKindOf(old)} // it runs, or has restarted without an incarnation
 }
 
 // endingOf says what one record knows about the end of its process.
-func endingOf(p *state.Peer) state.Ending {
+func exitKindOf(p *state.Peer) state.ExitKind {
 	switch {
-	case p.TimedOut(), p.Failed():
+	case p.TimedOut(), p.AnnouncedFailure():
 		return state.Crashed
 	case p.Drain != nil:
 		return state.EndedInOrder
@@ -80,17 +80,17 @@ func (r Rules) endOfStale(p *state.Peer) *state.ProcessEnd {
 	if p.Status != model.StatusStale {
 		return nil
 	}
-	return new(processEnd(p, endingOf(p), p.LastSeen, model.Later(p.LastSeen, p.Since.Add(-r.Timeout(p.Group)))))
+	return new(processEnd(p, exitKindOf(p), p.LastSeen, model.Later(p.LastSeen, p.Since.Add(-r.Timeout(p.Group)))))
 }
 
 // processEnd describes the end of a peer's process, which may have lived until some time after it was last heard.
-func processEnd(p *state.Peer, how state.Ending, lastHeard, livedUntil time.Time) state.ProcessEnd {
+func processEnd(p *state.Peer, how state.ExitKind, lastHeard, livedUntil time.Time) state.ProcessEnd {
 	return state.ProcessEnd{
 		Crash: state.Crash{
 			Process: model.Process{ID: p.ID, Incarnation: p.Incarnation}, Version: p.Version(),
-			BeganAt: p.Start().UTC(), EndedAt: model.Later(p.Start(), lastHeard).UTC(),
+			BeganAt: p.ProcessStart().UTC(), EndedAt: model.Later(p.ProcessStart(), lastHeard).UTC(),
 		},
-		How: how, ShortLived: how == state.Crashed && livedUntil.Sub(p.Start()) < state.SteadyAfter,
+		How: how, ShortLived: how == state.Crashed && livedUntil.Sub(p.ProcessStart()) < state.SteadyAfter,
 	}
 }
 
@@ -100,10 +100,10 @@ func isReplaced(old, p *state.Peer) bool {
 
 // comebacks applies CameBack to the history of runs, whose records are never changed. It has the processes of the sets
 // that it has been shown.
-type comebacks map[model.Process]bool
+type returnedProcesses map[model.Process]bool
 
 // correct returns a set with its true end. Pass the sets of a group with the newest first.
-func (later comebacks) correct(s *state.State, stored *state.RunSet) state.RunSet {
+func (later returnedProcesses) correct(s *state.State, stored *state.RunSet) state.RunSet {
 	set := *stored
 	if set.IsCrash() && !set.Announced && set.Incarnation != "" {
 		p := s.Peers.LookUp(set.Group, set.ID)

@@ -35,39 +35,41 @@ func awaitReplaced(d *state.Draft, p *state.Peer, incarnation string) {
 	for _, x := range d.Placements.OwnedBy(p.Group, p.ID) {
 		owns[x.Owner.Incarnation] = true
 	}
-	all := append(slices.Clone(p.Replaced), state.Replaced{
+	all := append(slices.Clone(p.Replaced), state.ReplacedProcess{
 		Incarnation: incarnation, Revision: d.Number, Deadline: d.Now.Add(respondWithin).UTC(),
 	})
 	all = slices.DeleteFunc(all,
-		func(r state.Replaced) bool { return !owns[r.Incarnation] || d.Now.After(ReplacedDeadline(d, &r)) })
-	p.Replaced = all[:min(len(all), maxEarlier)] // keeps those that have been awaited longest
+		func(r state.ReplacedProcess) bool {
+			return !owns[r.Incarnation] || d.Now.After(ReplacedDeadline(d, &r))
+		})
+	p.Replaced = all[:min(len(all), maxEarlier)] // keep the processes that have been awaited longest
 }
 
 // ReplacedDeadline returns when a replaced process counts as crashed. After an outage of the service, that is no
 // earlier than QuietUntil, because the process could not deliver heartbeats.
-func ReplacedDeadline(d *state.Draft, r *state.Replaced) time.Time {
+func ReplacedDeadline(d *state.Draft, r *state.ReplacedProcess) time.Time {
 	return model.Later(r.Deadline, d.QuietUntil)
 }
 
 // NoteDisconnectOfReplaced records that the connection of a replaced process broke. It has the disconnect timeout to
 // return.
-func (r Rules) NoteDisconnectOfReplaced(d *state.Draft, who model.PeerKey, incarnation string) {
+func (r Rules) RecordReplacedDisconnect(d *state.Draft, who model.PeerKey, incarnation string) {
 	within := r.DisconnectTimeout(who.Group)
 	if within > 0 && !d.Workloads.Of(who.Group).StopWhenCutOff {
-		editReplaced(d, d.Peers.Get(state.PeerName(who)), incarnation, func(replaced *state.Replaced) {
+		editReplaced(d, d.Peers.Get(state.PeerName(who)), incarnation, func(replaced *state.ReplacedProcess) {
 			replaced.Deadline = model.Earlier(replaced.Deadline, d.Now.Add(within)).UTC()
 		})
 	}
 }
 
 // noteReplacedHeartbeat records whether a replaced process has stopped its subscriptions, and extends its deadline.
-func (r Rules) noteReplacedHeartbeat(d *state.Draft, hb *model.Heartbeat) {
+func (r Rules) recordReplacedHeartbeat(d *state.Draft, hb *model.Heartbeat) {
 	p := *d.Peers.Get(state.PeerName(hb.Key()))
 	// Its heartbeats get answers, so it is not cut off, and may need longer than StoppedBy.
 	if d.Workloads.Of(hb.Group).StopWhenCutOff {
 		awaitReplaced(d, &p, hb.Incarnation)
 	}
-	editReplaced(d, &p, hb.Incarnation, func(replaced *state.Replaced) {
+	editReplaced(d, &p, hb.Incarnation, func(replaced *state.ReplacedProcess) {
 		informed := uint64(hb.Follows) >= replaced.Revision
 		replaced.Stopping = true
 		replaced.Stopped = informed && len(hb.Subscriptions)+len(hb.Pending) == 0
@@ -76,15 +78,15 @@ func (r Rules) noteReplacedHeartbeat(d *state.Draft, hb *model.Heartbeat) {
 }
 
 // noteReplacedShutdown records that a replaced process has finished its drain.
-func noteReplacedShutdown(d *state.Draft, n *model.Shutdown) {
+func recordReplacedShutdown(d *state.Draft, n *model.Shutdown) {
 	if n.Finished {
 		p := d.Peers.Get(state.Name(n.Group, n.InstanceID))
-		editReplaced(d, p, n.Incarnation, func(replaced *state.Replaced) { replaced.Stopped = true })
+		editReplaced(d, p, n.Incarnation, func(replaced *state.ReplacedProcess) { replaced.Stopped = true })
 	}
 }
 
 // editReplaced changes the record of a replaced process, if the rules still wait for that process.
-func editReplaced(d *state.Draft, old *state.Peer, incarnation string, change func(*state.Replaced)) {
+func editReplaced(d *state.Draft, old *state.Peer, incarnation string, change func(*state.ReplacedProcess)) {
 	if replaced := old.FindReplaced(incarnation); replaced == nil || replaced.Stopped {
 		return
 	}

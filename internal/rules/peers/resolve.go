@@ -26,7 +26,7 @@ func resolve(
 	d *state.Draft, p *state.Peer, how model.Resolution, claimant string, which func(*state.Orphan) bool,
 ) bool {
 	var subs, emitted []string
-	a := clone(p.Episode)
+	a := cloneEpisode(p.Episode)
 	for o := range a.Open() {
 		if !which(o) {
 			continue
@@ -87,7 +87,7 @@ func (r Rules) ReconcileOrphans(d *state.Draft) {
 			withdrawn := resolveWithdrawn(d, &p, dirty)
 			reduced := false
 			if !p.Gone() {
-				reduced = tidyOrphans(d, &p)
+				reduced = archiveResolvedOrphans(d, &p)
 			}
 			if len(served) > 0 || taken || withdrawn || reduced {
 				putPeer(d, &p)
@@ -108,7 +108,7 @@ func (r Rules) resolveTakenOver(d *state.Draft, p *state.Peer, dirty func(string
 			by[o.Subscription] = claimant(d, model.SubscriptionKey{Group: p.Group, Subscription: o.Subscription})
 		}
 	}
-	noteCrash(d, p, r.endOfStale(p), slices.Sorted(maps.Keys(by)))
+	queueCrash(d, p, r.endOfStale(p), slices.Sorted(maps.Keys(by)))
 	claimants := slices.Compact(slices.Sorted(maps.Values(by)))
 	for _, who := range claimants {
 		takenByThem := func(o *state.Orphan) bool {

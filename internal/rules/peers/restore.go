@@ -18,7 +18,7 @@ func ForgetRestoredPeers(d *state.Draft) {
 		if old.Cordon == nil {
 			forgetPeer(d, name)
 		} else {
-			putPeer(d, onlyCordon(old, d.Now.UTC()))
+			putPeer(d, cordonOnlyRecord(old, d.Now.UTC()))
 		}
 		if d.Full() {
 			return
@@ -27,7 +27,7 @@ func ForgetRestoredPeers(d *state.Draft) {
 }
 
 // onlyCordon returns the record of a worker that has ended without work. Any process under its id joins again.
-func onlyCordon(p *state.Peer, now time.Time) *state.Peer {
+func cordonOnlyRecord(p *state.Peer, now time.Time) *state.Peer {
 	return &state.Peer{
 		Group: p.Group, ID: p.ID, FirstSeen: p.FirstSeen, LastSeen: p.LastSeen, Labels: p.Labels,
 		Placement: p.Placement,

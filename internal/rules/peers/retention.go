@@ -21,8 +21,8 @@ func (r Rules) ForgetDeparted(d *state.Draft) {
 		}
 		Remove(d, p.Name(), "retention")
 	}
-	for p := range state.Consume(d, func() *state.Peer { return r.spareForMemory(d) }) {
-		trim(d, p)
+	for p := range state.Consume(d, func() *state.Peer { return r.peerToEvictForMemory(d) }) {
+		evictPeer(d, p)
 	}
 }
 
@@ -39,10 +39,10 @@ func ForgetEpisodes(d *state.Draft) {
 const minRetention = time.Minute
 
 // desperateFill is where half of the memory's reserve is gone.
-const desperateFill = 1.5
+const criticalMemoryFill = 1.5
 
 // spareForMemory returns a departed peer whose memory the service or its own group needs, or nil.
-func (r Rules) spareForMemory(d *state.Draft) *state.Peer {
+func (r Rules) peerToEvictForMemory(d *state.Draft) *state.Peer {
 	var spares []*state.Peer
 	for key := range r.Quotas {
 		if key.Resource == model.ResourceMemory && quota.AtQuota(&d.State, r.Quotas, key) {
@@ -50,7 +50,7 @@ func (r Rules) spareForMemory(d *state.Draft) *state.Peer {
 		}
 	}
 	use := r.MemoryUse()
-	if use.Short() {
+	if use.IsLow() {
 		largest, _ := d.Usage.Largest(model.ResourceEndedPeers)
 		spares = append(spares, d.Peers.OldestRemovable(largest))
 	}
@@ -62,7 +62,7 @@ func (r Rules) spareForMemory(d *state.Draft) *state.Peer {
 	// A peer's orphans take more memory than it was admitted with. So a crash loop grows on after its refusal, and
 	// would pass the limit within minRetention. A small group is not the cause, even if it is the largest.
 	largest, bytes := d.Usage.Largest(model.ResourceMemory)
-	if use.Fill > desperateFill && int64(bytes) > use.Limit/10 {
+	if use.Fill > criticalMemoryFill && int64(bytes) > use.Limit/10 {
 		return oldestCrashed(d, largest, func(p *state.Peer) bool {
 			mayBeLate := p.Placement != nil || p.LastSeen.Sub(p.FirstSeen) > r.Timeout(p.Group)/2
 			return !mayBeLate || d.Now.Sub(p.Since) > minRetention
@@ -91,7 +91,7 @@ func oldestCrashed(d *state.Draft, group string, fits func(*state.Peer) bool) *s
 // It returns ErrLimit if the group gets no room.
 func (r Rules) admit(d *state.Draft, group string) error {
 	if err := quota.AdmitMemory(&d.State, r.Config, group); err != nil {
-		return replaceWorker(d, group, err)
+		return evictPlacedWorker(d, group, err)
 	}
 	key := model.UsageKey{Group: group, Resource: model.ResourcePeers}
 	limit := quota.Limit{Resource: key.Resource, Most: r.MaxPeers, Setting: "--max-peers"}
@@ -109,26 +109,26 @@ func (r Rules) admit(d *state.Draft, group string) error {
 		refusal = quota.Refuse(&d.State, key, "--max-peers-per-group is %d", r.MaxPeersPerGroup)
 	}
 	if spare == nil && refusal != nil {
-		return replaceWorker(d, group, refusal)
+		return evictPlacedWorker(d, group, refusal)
 	}
 	if spare != nil {
-		trim(d, spare)
+		evictPeer(d, spare)
 	}
 	return nil
 }
 
 // replaceWorker makes room by removing a placed worker that has left orphans, or else returns the refusal. Only a
 // replacement resolves those orphans, and placement needs none of them.
-func replaceWorker(d *state.Draft, group string, refusal error) error {
+func evictPlacedWorker(d *state.Draft, group string, refusal error) error {
 	spare := oldestCrashed(d, group, func(p *state.Peer) bool { return p.Placement != nil })
 	if spare == nil {
 		return refusal
 	}
-	trim(d, spare)
+	evictPeer(d, spare)
 	return nil
 }
 
-func trim(d *state.Draft, p *state.Peer) {
+func evictPeer(d *state.Draft, p *state.Peer) {
 	key := model.UsageKey{Group: p.Group, Resource: model.ResourcePeers}
 	quota.MakeRoom(d, key, func() { Remove(d, p.Name(), "limit") })
 }
@@ -165,7 +165,7 @@ func ForgetRuns(d *state.Draft) {
 	}
 	for name := range state.WhileRoom(d, d.DirtyWatchedRuns()) {
 		if d.WatchedRuns.Superseded(name) {
-			d.ForgetWatchedRuns(state.Cut{Record: name, Whole: true})
+			d.ForgetWatchedRuns(state.Trim{Record: name, Whole: true})
 		}
 	}
 }

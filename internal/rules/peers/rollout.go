@@ -43,7 +43,7 @@ const (
 )
 
 // FollowRollouts begins, updates and ends the rollouts of watched groups.
-func (r Rules) FollowRollouts(d *state.Draft) {
+func (r Rules) UpdateRollouts(d *state.Draft) {
 	if d.Now.Sub(d.JudgedAt).Abs() >= judgeEvery {
 		d.JudgedAt = d.Now
 		for current := range d.WatchedRollouts.AllCurrent() {
@@ -51,7 +51,7 @@ func (r Rules) FollowRollouts(d *state.Draft) {
 		}
 	}
 	for group := range d.DirtyWatchedGroups() {
-		r.followRollout(d, group)
+		r.updateRollout(d, group)
 		if d.Full() {
 			return
 		}
@@ -68,18 +68,18 @@ func versionsOf(s *state.State, group string) (versions []string) {
 	return versions
 }
 
-func (r Rules) followRollout(d *state.Draft, group string) {
+func (r Rules) updateRollout(d *state.Draft, group string) {
 	versions := versionsOf(&d.State, group)
 	changes := d.TakeRunChanges(group)
-	beginRollout(d, group, d.NoteWatchedVersions(group, versions), versions, changes)
+	beginRollout(d, group, d.SwapWatchedVersions(group, versions), versions, changes)
 	old := d.WatchedRollouts.Current(group)
 	if old == nil {
-		d.NotePrelude(group)
+		d.SampleBeforeRollout(group)
 		return
 	}
 	next := *old
 	for i := range changes {
-		countChange(&next, &changes[i])
+		countRunChange(&next, &changes[i])
 	}
 	next.Uncertain = next.Uncertain || r.missesHeartbeats(d, group)
 	applyVerdict(d, &next, changes)
@@ -97,7 +97,7 @@ func beginRollout(d *state.Draft, group string, before, versions []string, chang
 		return
 	}
 	last := d.WatchedRollouts.Newest(group)
-	if comesBack(d, last, before, versions, changes) {
+	if isVersionBack(d, last, before, versions, changes) {
 		reopenRollout(d, last, d.Now.UTC())
 	}
 	added := addedVersions(d, group, before, versions, changes)
@@ -105,7 +105,7 @@ func beginRollout(d *state.Draft, group string, before, versions []string, chang
 	if len(from) == 0 {
 		from = state.Without(before, added)
 	}
-	if len(from) == 0 && last != nil { // the added version stood by while the last one left
+	if len(from) == 0 && last != nil { // the added version was idle when the previous one left
 		from = state.Without([]string{last.Version}, added)
 	}
 	if len(added) == 0 || len(from) == 0 { // a group's first version has no rollout
@@ -113,7 +113,7 @@ func beginRollout(d *state.Draft, group string, before, versions []string, chang
 	}
 	version := added[0]
 	began := d.Now.UTC()
-	for i := range changes { // a full ledger entry may have put this off
+	for i := range changes { // the change may have been deferred because a ledger entry was full
 		if changes[i].Version == version {
 			began = model.Earlier(began, changes[i].At)
 		}
@@ -128,7 +128,7 @@ func beginRollout(d *state.Draft, group string, before, versions []string, chang
 		From: from[:min(len(from), state.MaxFrom)], BeganAt: began, MovedAt: d.Now.UTC(),
 	}
 	d.PutWatchedRollout(rollout)
-	d.AdoptPrelude(rollout)
+	d.AdoptEarlySamples(rollout)
 	d.ForgetExcessRollouts(&d.WatchedRollouts, group)
 }
 
@@ -140,7 +140,7 @@ func addedVersions(d *state.Draft, group string, before, versions []string, chan
 	case last.End == "":
 		known = slices.Concat(before, last.From, []string{last.Version})
 	case last.End == state.RolloutComplete:
-		if d.Peers.RunsOn(group, last.Version) > 0 { // an old version that only stands by is no rollback
+		if d.Peers.CountRunsOn(group, last.Version) > 0 { // an old version that only stands by is no rollback
 			known = slices.Concat(before, last.From)
 		}
 		known = slices.DeleteFunc(slices.Clone(known), func(version string) bool {
@@ -177,7 +177,7 @@ func startsRuns(changes []state.RunChange, version string) bool {
 }
 
 // comesBack reports whether the version of a rollout that was given up is at work again. last may be nil.
-func comesBack(d *state.Draft, last *state.Rollout, before, versions []string, changes []state.RunChange) bool {
+func isVersionBack(d *state.Draft, last *state.Rollout, before, versions []string, changes []state.RunChange) bool {
 	if last == nil || last.End == "" || last.End == state.RolloutComplete || !slices.Contains(versions, last.Version) {
 		return false
 	}
@@ -186,7 +186,7 @@ func comesBack(d *state.Draft, last *state.Rollout, before, versions []string, c
 		return startsRuns(changes, last.Version) && (!last.LostAt.IsZero() || len(before) > 1)
 	}
 	// A scheduler's delay before a restart has looked like an undo.
-	return d.Crashes.WorstOn(last.Group, last.Version) != nil ||
+	return d.Crashes.WorstOnVersion(last.Group, last.Version) != nil ||
 		d.Now.Sub(last.EndedAt) < longestPause && d.NewestLog(last).CrashCount > 0
 }
 
@@ -201,9 +201,9 @@ func reopenRollout(d *state.Draft, ended *state.Rollout, movedAt time.Time) *sta
 }
 
 // noteEndInRollout keeps the crashes of a rollout of either kind.
-func noteEndInRollout(d *state.Draft, old *state.Peer, end *state.ProcessEnd) {
+func recordExitInRollout(d *state.Draft, old *state.Peer, end *state.ProcessEnd) {
 	r := cmp.Or(d.CurrentRollout(old.Group), d.WatchedRollouts.Newest(old.Group))
-	if old.Transient || !r.Has(old) {
+	if old.Transient || !r.OnNewVersion(old) {
 		return
 	}
 	if r.End == state.RolloutComplete && end.ShortLived && end.EndedAt.Sub(r.EndedAt) <= state.SteadyAfter {
@@ -212,13 +212,13 @@ func noteEndInRollout(d *state.Draft, old *state.Peer, end *state.ProcessEnd) {
 	switch {
 	case r.End != "":
 	case end.How == state.Crashed:
-		d.NoteCrash(r, &end.Crash)
+		d.RecordCrash(r, &end.Crash)
 	case end.How == state.CameBack && old.Since.After(r.BeganAt):
 		d.WithdrawCrash(r, end.Process)
 	}
 }
 
-func countChange(r *state.Rollout, c *state.RunChange) {
+func countRunChange(r *state.Rollout, c *state.RunChange) {
 	if c.Version == r.Version && c.Started > 0 && !c.Returned {
 		r.Moves += c.Started
 		r.MovedAt = model.Later(r.MovedAt, c.At)
@@ -235,7 +235,7 @@ func countChange(r *state.Rollout, c *state.RunChange) {
 // missesHeartbeats reports whether an outage of the store or the bus has just cost a group more than one heartbeat.
 func (r Rules) missesHeartbeats(d *state.Draft, group string) bool {
 	interval := r.Timeout(group) / 3
-	if bus := d.BusTroubles.Current(); bus != nil {
+	if bus := d.BusAlarms.Current(); bus != nil {
 		return d.Peers.OverBus(group) > 0 && cmp.Or(bus.BackAt, d.Now).Sub(bus.Since) > interval
 	}
 	suspension := d.Suspensions.Current()
@@ -244,13 +244,13 @@ func (r Rules) missesHeartbeats(d *state.Draft, group string) bool {
 
 // applyVerdict stores what the judge needs to remember, and ends the rollout if its verdict is final.
 func applyVerdict(d *state.Draft, r *state.Rollout, changes []state.RunChange) {
-	j := newJudge(&d.State, r, d.NewestLog(r), d.Now)
+	j := newRolloutJudge(&d.State, r, d.NewestLog(r), d.Now)
 	j.heard = d.LastHeard
 	j.runsAgain = !r.LostAt.IsZero() && startsRuns(changes, r.Version)
 	switch {
-	case j.streak.Loops():
+	case j.streak.IsLoop():
 		r.FailingSince = cmp.Or(r.FailingSince, d.Now.UTC())
-	case !r.FailingSince.IsZero() && anyHasLasted(d, oldestWorkers(&d.State, r.Group, r.Version), r.Version):
+	case !r.FailingSince.IsZero() && anyIsStable(d, oldestWorkers(&d.State, r.Group, r.Version), r.Version):
 		r.FailingSince = time.Time{}
 	}
 	if j.hasWorkers() {
@@ -258,23 +258,23 @@ func applyVerdict(d *state.Draft, r *state.Rollout, changes []state.RunChange) {
 	} else {
 		r.LostAt = cmp.Or(r.LostAt, d.Now.UTC())
 	}
-	if j.judge().Verdict == model.VerdictComplete {
+	if j.verdict().Verdict == model.VerdictComplete {
 		r.FailingSince = time.Time{}
 		endRollout(d, r, state.RolloutComplete, r.MovedAt)
 		return
 	}
-	if j.hasWorkers() || j.streak.Loops() || d.Now.Before(d.QuietUntil) { // a new leader has heard nobody yet
+	if j.hasWorkers() || j.streak.IsLoop() || d.Now.Before(d.QuietUntil) {
 		return
 	}
 	switch gone := d.Now.Sub(r.LostAt); {
-	case gone >= state.SteadyAfter && j.isTakenBack():
+	case gone >= state.SteadyAfter && j.isRolledBack():
 		abandonRollout(d, r, "it was undone")
 	case gone >= givenUpAfter:
-		abandonRollout(d, r, whatIsLeft(d, r))
+		abandonRollout(d, r, abandonReason(d, r))
 	}
 }
 
-func whatIsLeft(d *state.Draft, r *state.Rollout) string {
+func abandonReason(d *state.Draft, r *state.Rollout) string {
 	if missing := d.Tally(r.Group).Missing(); missing > 0 {
 		return fmt.Sprintf("subscriptions without a worker: %d", missing)
 	}
@@ -293,9 +293,9 @@ func abandonRollout(d *state.Draft, r *state.Rollout, reason string) {
 func endRollout(d *state.Draft, r *state.Rollout, end state.RolloutEnd, at time.Time) {
 	r.End = end
 	r.EndedAt = at
-	gaps := longestGaps(&d.State, r.Group, d.EndedSets(), r.BeganAt, d.Now)
-	r.LongestGap = state.Longest(gaps)
+	gaps := longestGaps(&d.State, r.Group, d.EndedWatchedRuns(), r.BeganAt, d.Now)
+	r.LongestGap = state.LongestGap(gaps)
 	for _, gap := range gaps {
-		d.NoteGap(r, gap)
+		d.RecordGap(r, gap)
 	}
 }

@@ -11,7 +11,7 @@ import (
 
 // RunsOf returns the open and the ended watched runs of a subscription, the newest first.
 func RunsOf(s *state.State, group, sub string) (runs []state.Run) {
-	later := comebacks{}
+	later := returnedProcesses{}
 	sets := s.WatchedSetsOf(group, sub)
 	for i := range sets {
 		set := later.correct(s, &sets[i])
@@ -24,7 +24,7 @@ func RunsOf(s *state.State, group, sub string) (runs []state.Run) {
 
 // CountCrashedRuns adds a group's watched runs that have crashed since a time to the counts of their versions.
 func CountCrashedRuns(s *state.State, group string, since time.Time, byVersion map[string]int) {
-	later := comebacks{}
+	later := returnedProcesses{}
 	for _, stored := range s.WatchedRuns.Newest(group) {
 		if set := later.correct(s, stored); set.IsCrash() && set.EndedAt.After(since) {
 			byVersion[set.Version] += len(set.Subscriptions)
@@ -51,7 +51,7 @@ type recentRuns struct {
 func longestGaps(
 	s *state.State, group string, unstored []state.RunSet, since, now time.Time,
 ) (longest []state.WorkGap) {
-	later := comebacks{}
+	later := returnedProcesses{}
 	open := slices.DeleteFunc(slices.Clone(unstored), func(set state.RunSet) bool { return set.Group != group })
 	for i := range open {
 		later[open[i].Process] = true
@@ -107,7 +107,7 @@ func longestGapBetween(runs []state.Run, since, now time.Time) (longest time.Dur
 	resumed := map[state.Process]time.Time{}
 	for i := range runs {
 		run := &runs[i]
-		if run.End == model.RunCutOff { // it has worked on
+		if run.End == model.RunCutOff { // the process was only cut off, and kept working
 			run.EndedAt = cmp.Or(resumed[run.Process], run.EndedAt)
 		}
 		resumed[run.Process] = run.ReadyAt

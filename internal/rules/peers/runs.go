@@ -25,8 +25,8 @@ import (
 //	* or as crashed, if the drain's intent is health_failure
 
 // followRuns records the runs that a change of a peer ends, and sets the starts of those that p has.
-func followRuns(d *state.Draft, old, p *state.Peer, end *state.ProcessEnd) {
-	if !old.ChoosesItsWork() && !p.ChoosesItsWork() {
+func updateRuns(d *state.Draft, old, p *state.Peer, end *state.ProcessEnd) {
+	if !old.IsWatched() && !p.IsWatched() {
 		return
 	}
 	before := old.OpenRuns()
@@ -55,7 +55,7 @@ func followRuns(d *state.Draft, old, p *state.Peer, end *state.ProcessEnd) {
 		change.Ended = endRuns(d, old, p, &before, ended, end)
 	}
 	change.Returned = end.How == state.CameBack && old.Version() == p.Version() && len(old.Serves) > 0
-	noteRunChange(d, old, p, &change)
+	queueRunChange(d, old, p, &change)
 }
 
 func endRuns(
@@ -73,7 +73,7 @@ func endRuns(
 	case end.How == state.EndedInOrder:
 		set.End = model.RunDrained
 		set.EndedAt = endOfDrain(d, old, p)
-	case end.How == state.Crashed && (old.Failed() || p.Failed()):
+	case end.How == state.Crashed && (old.AnnouncedFailure() || p.AnnouncedFailure()):
 		set.End = model.RunCrashed
 		set.EndedAt = endOfDrain(d, old, p)
 		set.Announced = true
@@ -125,7 +125,7 @@ func firstDrainOf(d *state.Draft, p *state.Peer, started []string) (first time.T
 		if a := o.Absence(); a != nil {
 			leftAt = a.LeftAt
 		}
-		drained := firstCause(o) == model.StatusDraining || firstCause(o) == model.StatusTerminated
+		drained := originalCause(o) == model.StatusDraining || originalCause(o) == model.StatusTerminated
 		if drained && o.Resolution != model.ResolvedTakenOver && d.Now.Sub(leftAt) <= longestRecreate {
 			first = model.Earlier(cmp.Or(first, leftAt), leftAt)
 		}
@@ -134,7 +134,7 @@ func firstDrainOf(d *state.Draft, p *state.Peer, started []string) (first time.T
 }
 
 // noteRunChange queues a change for the group's rollout, and for its streak of crashes by version.
-func noteRunChange(d *state.Draft, old, p *state.Peer, c *state.RunChange) {
+func queueRunChange(d *state.Draft, old, p *state.Peer, c *state.RunChange) {
 	if old != nil && old.Transient || p != nil && p.Transient {
 		c.Started = 0
 		c.Ended = nil

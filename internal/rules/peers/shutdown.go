@@ -42,7 +42,7 @@ func (r Rules) ApplyShutdown(
 	p := *old
 	drain := newDrain(d, &p, n, clock)
 	if r.isObsolete(&p, n, drain, alive, clock) {
-		noteReplacedShutdown(d, n)
+		recordReplacedShutdown(d, n)
 		return model.OutcomeIgnoredStale, nil
 	}
 	// Cap the deadline at --max-drain from now. The request's validation checks only the drain's length, not when it
@@ -130,7 +130,7 @@ func newDrain(d *state.Draft, p *state.Peer, n *model.Shutdown, clock model.Cloc
 // from a replaced process. A notification is also ignored if the peer was still sending heartbeats long after the
 // announced end of the drain.
 func (r Rules) isObsolete(p *state.Peer, n *model.Shutdown, drain *state.Drain, alive bool, clock model.Clock) bool {
-	if isSuperseded(p, n.Incarnation, n.InitiatedAt, alive) || predates(p, n, clock) {
+	if isSuperseded(p, n.Incarnation, n.InitiatedAt, alive) || predatesProcess(p, n, clock) {
 		return true
 	}
 	// A final notification repeats the initiated_at of the notification that began the drain. Do not mistake it for a

@@ -26,17 +26,17 @@ func StallLasts(s *state.Stall, w model.Work) bool {
 
 // StallLingers is StallLasts for a stall of an earlier run. young is true until the present run has had the time to
 // report a position.
-func StallLingers(s *state.Stall, w model.Work, young bool) bool {
+func EarlierStallLasts(s *state.Stall, w model.Work, young bool) bool {
 	if s.Postponed {
 		return true
 	}
 	if s.Reports != 0 {
 		return w.Reports == model.NoReport || StallLasts(s, w)
 	}
-	return !w.HasPosition && young || StallLasts(s, w) || StandsStill(w, 0) // a count of messages starts again at 0
+	return !w.HasPosition && young || StallLasts(s, w) || StandsStill(w, 0)
 }
 
-func expectsRun(x *state.Placement) bool {
+func isRunExpected(x *state.Placement) bool {
 	return x != nil && !x.Retired && x.Pause == nil && !x.Unserved
 }
 
@@ -45,7 +45,7 @@ func EndLingeringStall(d *state.Draft, group, sub string) {
 	if d.Stalls.Len() == 0 {
 		return
 	}
-	if s := d.Stalls.Lingering(group, sub); s != nil && !expectsRun(d.Placements.Get(state.Name(group, sub))) {
+	if s := d.Stalls.FromEndedRun(group, sub); s != nil && !isRunExpected(d.Placements.Get(state.Name(group, sub))) {
 		EndStall(d, s)
 	}
 }
@@ -60,9 +60,9 @@ func MarkStalled(d *state.Draft, s *state.Stall, behindSeconds float64) {
 		return
 	}
 	if x := d.Placements.Get(state.Name(s.Group, s.Subscription)); x != nil && x.Pause != nil {
-		return // a worker that chose the subscription itself runs it during a pause
+		return // a watched worker keeps running a paused subscription, which needs no alarm
 	}
-	if earlier := d.Stalls.Lingering(s.Group, s.Subscription); earlier != nil {
+	if earlier := d.Stalls.FromEndedRun(s.Group, s.Subscription); earlier != nil {
 		EndStall(d, earlier)
 		s.Since = earlier.Since
 	}
@@ -75,7 +75,7 @@ func MarkStalled(d *state.Draft, s *state.Stall, behindSeconds float64) {
 
 // MarkPostponed records that a step has failed at a time, and is not tried again for long.
 func MarkPostponed(d *state.Draft, x *state.Placement, failedAt time.Time) {
-	if expectsRun(x) && !d.Stalls.Any(x.Group, x.Subscription) {
+	if isRunExpected(x) && !d.Stalls.Any(x.Group, x.Subscription) {
 		beginStall(d, &state.Stall{
 			Group: x.Group, InstanceID: x.Last, Subscription: x.Subscription, Since: failedAt, RunEnded: true,
 			Postponed: true,
@@ -139,7 +139,7 @@ func UpdateStalls(d *state.Draft, name string, p *state.Peer) {
 			return
 		}
 		x := d.Placements.Get(state.Name(s.Group, s.Subscription))
-		if !expectsRun(x) || d.Stalls.Lingering(s.Group, s.Subscription) != nil {
+		if !isRunExpected(x) || d.Stalls.FromEndedRun(s.Group, s.Subscription) != nil {
 			EndStall(d, s)
 			continue
 		}

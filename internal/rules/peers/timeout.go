@@ -23,7 +23,7 @@ func (r Rules) knownTimeout(p *state.Peer) time.Duration {
 }
 
 // LearnsTimeout reports whether a heartbeat would change what the peer is known to know of its timeout.
-func (r Rules) LearnsTimeout(p *state.Peer, hb *model.Heartbeat) bool {
+func (r Rules) TimeoutNeedsUpdate(p *state.Peer, hb *model.Heartbeat) bool {
 	timeout := r.Timeout(p.Group)
 	if next := p.NextTimeout; next != nil {
 		return next.Timeout != timeout || uint64(hb.Follows) >= next.Revision
@@ -32,7 +32,7 @@ func (r Rules) LearnsTimeout(p *state.Peer, hb *model.Heartbeat) bool {
 }
 
 // noteTimeout records the timeout that the reply to a heartbeat gives. A new peer knows no earlier one.
-func (r Rules) noteTimeout(d *state.Draft, p *state.Peer, hb *model.Heartbeat, told time.Duration) {
+func (r Rules) recordToldTimeout(d *state.Draft, p *state.Peer, hb *model.Heartbeat, told time.Duration) {
 	next := p.NextTimeout
 	switch {
 	case told == 0:

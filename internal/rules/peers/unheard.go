@@ -32,7 +32,7 @@ func IsNewRefusal(s *state.State, now time.Time, r *model.MessageError) bool {
 }
 
 // NoteRefusal remembers why a worker's message was refused.
-func (r Rules) NoteRefusal(d *state.Draft, refused *model.MessageError) {
+func (r Rules) RecordRefusal(d *state.Draft, refused *model.MessageError) {
 	if !IsNewRefusal(&d.State, d.Now, refused) {
 		return
 	}
@@ -52,13 +52,13 @@ func EndRefusal(d *state.Draft, k model.PeerKey, message model.MessageKind) {
 
 // ForgetRefusals deletes the refusals that have not been repeated.
 func ForgetRefusals(d *state.Draft) {
-	for r := range state.WhileRoom(d, d.Refusals.Ended(d.Now)) {
+	for r := range state.WhileRoom(d, d.Refusals.Expired(d.Now)) {
 		d.PutRefusal(r.Name(), nil)
 	}
 }
 
 // NoteBus records whether the bus is unavailable.
-func NoteBus(d *state.Draft, down bool) {
+func RecordBusOutage(d *state.Draft, down bool) {
 	switch recorded := d.BusOutages.Current() != nil; {
 	case down && !recorded:
 		d.PutBusOutage(&state.BusOutage{Since: d.Now.UTC()})

@@ -18,33 +18,33 @@ func WhyNotComplete(s *state.State, group, version string, heard func(*state.Pee
 	}
 	unresolved := func(o state.OrphanRef) bool { return o.State != model.OrphanResolved }
 	for _, o := range s.OldestOrphans(group, unresolved).First(1) {
-		return fmt.Sprintf("a new owner of %s, which %s has left (%s)", o.Subscription, o.InstanceID, firstCause(o))
+		return fmt.Sprintf("a new owner of %s, which %s has left (%s)", o.Subscription, o.InstanceID, originalCause(o))
 	}
 	for _, x := range s.Placements.Select(group, state.Unserved, state.Missing).First(1) {
 		return "a worker that reports " + x.Subscription
 	}
-	for _, streak := range append(s.Crashes.Loops(group).First(1), s.Crashes.WorstOn(group, version)) {
+	for _, streak := range append(s.Crashes.Loops(group).First(1), s.Crashes.WorstOnVersion(group, version)) {
 		if streak != nil {
 			return fmt.Sprintf("a worker to last for %s, because %s", state.SteadyAfter, streak.Sentence())
 		}
 	}
 	for _, p := range s.Peers.All(group) {
 		switch {
-		case p.Transient: // jobs that overlap would never let it end
+		case p.Transient: // ignore jobs, because overlapping ones would keep the rollout from ever completing
 		case p.Leaving() && p.MayHaveRuns():
 			return "the end of " + p.ID
 		case len(p.Drops) > 0: // it becomes an orphan after a timeout
 			return "a worker that reports " + p.Drops[0].Subscription
 		case p.Gone(), len(p.Serves) == 0:
-		case heard(p).Sub(model.Later(p.WorksSince(), p.Since)) < failures.MinProof:
-			return fmt.Sprintf("%s to send heartbeats for %s without a restart", p.ID, failures.MinProof)
+		case heard(p).Sub(model.Later(p.WorksSince(), p.Since)) < failures.MinHealthyRun:
+			return fmt.Sprintf("%s to send heartbeats for %s without a restart", p.ID, failures.MinHealthyRun)
 		}
 	}
 	return ""
 }
 
 // firstCause is an orphan's cause. That changes to dropped if its peer returns without it.
-func firstCause(o state.OrphanRef) model.Status {
+func originalCause(o state.OrphanRef) model.Status {
 	if a := o.Absence(); a != nil {
 		return a.Status
 	}

@@ -36,7 +36,7 @@ const (
 
 // JudgeRollout returns the state of a stored rollout. A current one is never complete, because the rules end it then.
 func JudgeRollout(s *state.State, r *state.Rollout, now time.Time) model.Judgement {
-	return newJudge(s, r, s.LogOf(r), now).judge()
+	return newRolloutJudge(s, r, s.LogOf(r), now).verdict()
 }
 
 // JudgeVersion is JudgeRollout for a version's current rollout. Without one, it judges the workers as they are now, so
@@ -48,13 +48,13 @@ func JudgeVersion(
 		return JudgeRollout(s, r, now)
 	}
 	unrecorded := &state.Rollout{Group: group, NewVersion: failures.NewVersion{Version: version}}
-	j := newJudge(s, unrecorded, state.RolloutLog{}, now)
+	j := newRolloutJudge(s, unrecorded, state.RolloutLog{}, now)
 	j.heard = heard
-	return j.judge()
+	return j.verdict()
 }
 
 // judge has the evidence about a rollout. Its Number is 0 if the version has no record of one.
-type judge struct {
+type rolloutJudge struct {
 	*state.Rollout
 
 	s   *state.State
@@ -69,8 +69,8 @@ type judge struct {
 	runsAgain bool
 }
 
-func newJudge(s *state.State, r *state.Rollout, log state.RolloutLog, now time.Time) *judge {
-	j := &judge{Rollout: r, s: s, now: now, streak: s.Crashes.WorstOn(r.Group, r.Version)}
+func newRolloutJudge(s *state.State, r *state.Rollout, log state.RolloutLog, now time.Time) *rolloutJudge {
+	j := &rolloutJudge{Rollout: r, s: s, now: now, streak: s.Crashes.WorstOnVersion(r.Group, r.Version)}
 	for _, crash := range log.Crashes {
 		j.crashedAt = model.Later(j.crashedAt, crash.EndedAt)
 		if crash.EndedAt.Sub(crash.BeganAt) < state.SteadyAfter {
@@ -80,7 +80,7 @@ func newJudge(s *state.State, r *state.Rollout, log state.RolloutLog, now time.T
 	return j
 }
 
-func (j *judge) judge() model.Judgement {
+func (j *rolloutJudge) verdict() model.Judgement {
 	if j.End != "" {
 		return JudgeEnded(j.Rollout)
 	}
@@ -95,14 +95,14 @@ func (j *judge) judge() model.Judgement {
 		result.Phrase = phrase
 		result.Detail = detail
 	}
-	switch hasFailed := j.streak.Loops() || !j.FailingSince.IsZero(); {
-	case hasFailed && j.isTakenBack():
+	switch hasFailed := j.streak.IsLoop() || !j.FailingSince.IsZero(); {
+	case hasFailed && j.isRolledBack():
 		result.Verdict = model.VerdictFailing
 		is(model.OutlookRolledBack, "failed, and has been rolled back", "")
-	case j.streak.Loops():
+	case j.streak.IsLoop():
 		result.Verdict = model.VerdictFailing
 		is(model.OutlookFailing, "is failing", j.streak.Sentence())
-	case !j.hasWorkers() && (!j.streak.IsOpen() || j.isTakenBack()):
+	case !j.hasWorkers() && (!j.streak.IsOpen() || j.isRolledBack()):
 		is(model.OutlookUndone, "has no worker", "")
 	case j.isComplete():
 		result.Verdict = model.VerdictComplete
@@ -110,16 +110,16 @@ func (j *judge) judge() model.Judgement {
 	case j.streak != nil:
 		is(model.OutlookCrashing, "has had a crash, and its workers have yet to run for a minute", j.streak.Sentence())
 	case j.now.Sub(j.crashedAt) < state.SteadyAfter:
-		is(model.OutlookCrashing, "has had a crash within the last minute", j.progress())
+		is(model.OutlookCrashing, "has had a crash within the last minute", j.describeProgress())
 	case j.Number == 0:
-		is(model.OutlookWell, "is not complete yet", j.progress())
+		is(model.OutlookWell, "is not complete yet", j.describeProgress())
 	case notify.HasAlarm(j.s, j.Group):
-		is(model.OutlookTroubled, "goes on, but the group needs attention", j.progress())
+		is(model.OutlookTroubled, "goes on, but the group needs attention", j.describeProgress())
 	case !result.Active:
-		is(model.OutlookOnHold, "is on hold", j.progress())
+		is(model.OutlookOnHold, "is on hold", j.describeProgress())
 		result.Parked = still >= parkedAfter
 	default:
-		is(model.OutlookWell, "is going well", j.progress())
+		is(model.OutlookWell, "is going well", j.describeProgress())
 	}
 	return result
 }
@@ -144,8 +144,8 @@ func SubjectOf(r *state.Rollout) string {
 }
 
 // hasWorkers includes jobs, because a group may have nothing else.
-func (j *judge) hasWorkers() bool {
-	return j.s.Peers.CountWatched(j.Group, j.Version) > 0 || j.s.Peers.RunsOn(j.Group, j.Version) > 0
+func (j *rolloutJudge) hasWorkers() bool {
+	return j.s.Peers.CountWatched(j.Group, j.Version) > 0 || j.s.Peers.CountRunsOn(j.Group, j.Version) > 0
 }
 
 // othersWork reports whether a version other than the given one has a worker that has begun to work since a time.
@@ -157,7 +157,7 @@ func othersWork(s *state.State, group, version string, since time.Time) bool {
 
 // isTakenBack reports whether other versions do all work for good. While a crashed worker may be waiting for its
 // restart, only a worker that has begun to work since the crash shows that.
-func (j *judge) isTakenBack() bool {
+func (j *rolloutJudge) isRolledBack() bool {
 	var since time.Time
 	if j.streak.IsOpen() {
 		since = j.streak.Last.EndedAt
@@ -167,29 +167,34 @@ func (j *judge) isTakenBack() bool {
 
 // isComplete waits after the last old worker, because its successor may not have started yet. A job never lasts, so
 // its second run without a crash is the proof.
-func (j *judge) isComplete() bool {
+func (j *rolloutJudge) isComplete() bool {
 	if j.heard == nil || othersWork(j.s, j.Group, j.Version, time.Time{}) {
 		return false
 	}
 	if j.s.Tally(j.Group).Missing() == 0 && j.runsAgain && j.crashedAt.IsZero() {
 		return true
 	}
-	return j.now.Sub(cmp.Or(j.ReplacedAt, j.BeganAt)) >= failures.MinProof &&
+	return j.now.Sub(cmp.Or(j.ReplacedAt, j.BeganAt)) >= failures.MinHealthyRun &&
 		j.now.Sub(j.failedStartAt) >= state.SteadyAfter && WhyNotComplete(j.s, j.Group, j.Version, j.heard) == ""
 }
 
-func (j *judge) progress() string {
+func (j *rolloutJudge) describeProgress() string {
 	onVersion, all := j.s.Peers.CountWatched(j.Group, j.Version), j.s.Peers.CountWatched(j.Group)
 	workers := "workers"
 	if all == 1 {
 		workers = "worker"
 	}
-	text := fmt.Sprintf("%s of %s %s on this version", spelling.Grouped(onVersion), spelling.Grouped(all), workers)
+	text := fmt.Sprintf(
+		"%s of %s %s on this version",
+		spelling.WithCommas(onVersion),
+		spelling.WithCommas(all),
+		workers,
+	)
 	switch missing := j.s.Tally(j.Group).Missing(); {
 	case missing == 1:
 		return text + ", and 1 subscription without a worker"
 	case missing > 1:
-		return text + ", and " + spelling.Grouped(missing) + " subscriptions without a worker"
+		return text + ", and " + spelling.WithCommas(missing) + " subscriptions without a worker"
 	}
 	return text
 }

@@ -14,13 +14,13 @@ import (
 // starting: see alarmAt. It emits subscription.served when the subscription runs again, or is paused or retired. A
 // failing subscription counts as down until a run makes progress or proves healthy. So a crash loop raises one alarm,
 // not one for each crash.
-func (o *ownership) updateAlarm(events *batch) {
+func (o *placementUpdate) updateAlarm(events *eventBatch) {
 	finishes := o.waitsUntil(StepStopsBy(&o.d.State, o.Placement), "Its owner cuts the running step.")
 	served := (o.Phase == model.PhaseServing || finishes) && (!o.Failing() || o.ProgressToken == o.Token)
 	starting := o.Phase == model.PhaseStarting
 	if !o.Owned() {
 		for _, p := range runnersOf(&o.d.State, o.Placement) {
-			if p.Gone() && !p.WorksInDrain() { // it only holds up the next owner
+			if p.Gone() && !p.WorksInDrain() { // the departed peer no longer works, and only delays the next owner
 				continue
 			}
 			served = served || p.Gone() || slices.Contains(p.Serves, o.Subscription)
@@ -30,7 +30,7 @@ func (o *ownership) updateAlarm(events *batch) {
 	switch {
 	case o.Pause != nil:
 		o.endAlarm(events, "paused")
-	case o.removed():
+	case o.isRemovedMember():
 		o.endAlarm(events, "retired")
 	case served || o.Retired:
 		o.endAlarm(events, "served")
@@ -60,7 +60,7 @@ func isProgress(s *state.State, x *state.Placement, old, c *state.Checkpoint) bo
 }
 
 // noteProgress restarts the wait for the alarm. It also resets the backoff, which would grow beyond alert_after.
-func noteProgress(d *state.Draft, name string) {
+func recordProgress(d *state.Draft, name string) {
 	x := *d.Placements.Get(name)
 	x.ProgressToken = x.Token
 	x.Failures = 0
@@ -72,7 +72,7 @@ func noteProgress(d *state.Draft, name string) {
 }
 
 // alarmAt returns when a subscription that is down raises its alarm.
-func (o *ownership) alarmAt(starting bool) time.Time {
+func (o *placementUpdate) alarmAt(starting bool) time.Time {
 	soonest := model.Later(o.DownSince, StopDeadline(&o.d.State, o.Placement)).Add(o.workload.AlertAfter)
 	// A slow start may delay the alarm until start_within after the subscription went down. If each new start reset
 	// that limit, a series of unfinished starts would never raise the alarm.
@@ -102,13 +102,13 @@ func StopDeadline(s *state.State, x *state.Placement) time.Time {
 }
 
 // excuseStop takes the time for which a stop was not late out of the subscription's downtime. The stop has just ended.
-func (o *ownership) excuseStop() {
+func (o *placementUpdate) excludeStopFromDowntime() {
 	if deadline := StopDeadline(&o.d.State, o.Placement); !deadline.IsZero() && !o.Unserved {
 		o.DownSince = model.Later(o.DownSince, model.Earlier(deadline, o.d.Now)).UTC()
 	}
 }
 
-func (o *ownership) endAlarm(events *batch, reason string) {
+func (o *placementUpdate) endAlarm(events *eventBatch, reason string) {
 	if o.Unserved {
 		events.add(o.key(), model.EventSubscriptionServed, reason)
 	}
@@ -136,7 +136,7 @@ func Obstacle(s *state.State, x *state.Placement) string {
 		return "failed"
 	case takeover.HeldByClaim(s, x.Name()):
 		return "claimed"
-	case s.Fleets.Gathering(x.Group), !s.UnknownUntil(x).IsZero():
+	case s.Fleets.Gathering(x.Group), !s.OwnerUnknownUntil(x).IsZero():
 		return "gathering"
 	case s.AnyOffer(x.Group, x.Subscription) && !s.Workloads.Of(x.Group).WatchOnly:
 		return "no_room"
@@ -148,28 +148,28 @@ func Obstacle(s *state.State, x *state.Placement) string {
 
 // batch merges consecutive events of the same kind, so that a thousand subscriptions do not cause a thousand webhook
 // calls.
-type batch []batched
+type eventBatch []batchedEvent
 
-type batched struct {
+type batchedEvent struct {
 	kind model.EventType
 	data model.EventData
 }
 
-func (b *batch) add(k model.SubscriptionKey, kind model.EventType, reason string) {
+func (b *eventBatch) add(k model.SubscriptionKey, kind model.EventType, reason string) {
 	if n := len(*b); n > 0 {
 		if last := &(*b)[n-1]; last.kind == kind && last.data.Group == k.Group && last.data.Reason == reason {
 			last.data.Subscriptions = append(last.data.Subscriptions, k.Subscription)
 			return
 		}
 	}
-	*b = append(*b, batched{kind, model.EventData{
+	*b = append(*b, batchedEvent{kind, model.EventData{
 		Group: k.Group, Subscriptions: []string{k.Subscription}, Reason: reason,
 	}})
 }
 
 // This method emits the batched events, oldest first. The parameter keep says how many of the newest events stay in the
 // batch, where they can still grow.
-func (b *batch) emit(d *state.Draft, keep int) {
+func (b *eventBatch) emit(d *state.Draft, keep int) {
 	for len(*b) > keep {
 		oldest := (*b)[0]
 		*b = (*b)[1:]

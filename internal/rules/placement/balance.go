@@ -21,21 +21,21 @@ func balance(d *state.Draft, group string, immovable map[string]bool) {
 	x, to := findMove(d, group, immovable)
 	if x == nil {
 		clear(immovable)
-		if skipped { // the moves since then may have made room for their subscriptions
+		if skipped { // later moves may have made room for the subscriptions of the skipped workers
 			x, to = findMove(d, group, immovable)
 		}
 	}
 	if x != nil {
-		o := ownership{Placement: new(*x), d: d}
-		o.moveTo(o.noteChoice(to, state.ForBalance), "balancing")
+		o := placementUpdate{Placement: new(*x), d: d}
+		o.moveTo(o.recordChoice(to, state.ForBalance), "balancing")
 		d.PutPlacement(o.Name(), o.Placement)
 	}
 }
 
 // noteSetback makes a worker wait longer for its next elective move, if a bad run came from one.
-func (o *ownership) noteSetback(run *state.Run, reason state.Reason) {
+func (o *placementUpdate) recordSetback(run *state.Run, reason state.Reason) {
 	old := o.peer(run.ID)
-	if old == nil || !reason.Elective() {
+	if old == nil || !reason.IsOptional() {
 		return
 	}
 	if setback := choice.SetbackAfter(&o.d.State, o.d.Now, old, run); setback != nil {
@@ -52,9 +52,9 @@ const slackPercent = 28
 // maxWeight returns the largest weight that may move between two workers with the given loads. It may be negative.
 func maxWeight(d *state.Draft, group string, from, to int) int {
 	gap := from - to
-	workers := d.Peers.Sharing(group)
+	workers := d.Peers.CountSharingLoad(group)
 	switch {
-	case d.Placements.Weighed(group):
+	case d.Placements.HasWeights(group):
 		// Beside one giant subscription, the mean is far above the loads of all other workers.
 		slack := max(2, min(from, d.Placements.OwnedWeight(group)/workers)*slackPercent/100)
 		// A heavy subscription needs only half of the slack. Otherwise a worker with a few could give none away.
@@ -74,10 +74,10 @@ func findMove(d *state.Draft, group string, immovable map[string]bool) (*state.P
 		if maxWeight(d, group, d.Placements.Load(group, from.ID), least) <= 0 {
 			break
 		}
-		if receiver == nil { // while no worker is calm, this saves a search for each subscription
+		if receiver == nil { // if no worker can get work yet, this saves a search for each subscription
 			c := choice.InGroup(&d.State, d.Now, group)
-			receiver = c.Receiver()
-			d.EnqueueGroupAt(group, c.Again)
+			receiver = c.LeastLoadedAllowed()
+			d.EnqueueGroupAt(group, c.RecheckAt)
 			if receiver == nil {
 				break
 			}
@@ -95,7 +95,7 @@ func findMove(d *state.Draft, group string, immovable map[string]bool) (*state.P
 }
 
 func findMoveFrom(d *state.Draft, from *state.Peer, least int) (*state.Placement, *state.Peer) {
-	working, load := workingOn(d, from)
+	working, load := stableSubscriptionsOn(d, from)
 	heaviest := maxWeight(d, from.Group, load, least)
 	working = slices.DeleteFunc(working, func(x *state.Placement) bool {
 		return !x.PrepareAfter.IsZero() || x.PinnedTo != "" || x.Weight() > heaviest
@@ -111,7 +111,7 @@ func findMoveFrom(d *state.Draft, from *state.Peer, least int) (*state.Placement
 
 // workingOn returns the subscriptions that work on a worker and stay there, and their load. Balancing sees no others:
 // a failing one comes and goes with each retry, and would move a healthy one each time.
-func workingOn(d *state.Draft, p *state.Peer) (working []*state.Placement, load int) {
+func stableSubscriptionsOn(d *state.Draft, p *state.Peer) (working []*state.Placement, load int) {
 	for x := range d.Placements.ServedBy(p.Group, p.ID) {
 		if x.Preparation == nil {
 			working = append(working, x)
@@ -146,7 +146,7 @@ func chooseSurplus(d *state.Draft, owned []*state.Placement, fromLoad int, to *s
 		lead := leadOf(x)
 		// Prefer the weight that evens the loads best, and then the kind of which the giver has most.
 		better := gapAfter(x) < gapAfter(chosen) || gapAfter(x) == gapAfter(chosen) && lead > maxLead
-		if better && x.Weight() <= heaviest && choose(d, x, choice.ToBalance).Allows(to) {
+		if better && x.Weight() <= heaviest && newChoice(d, x, choice.ToBalance).Allows(to) {
 			chosen = x
 			maxLead = lead
 		}

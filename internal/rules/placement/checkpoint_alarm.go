@@ -23,7 +23,7 @@ const rewoundFor = time.Hour
 // namesInEvent keeps an event of the longest names within a ledger entry's record.
 const namesInEvent = 200
 
-func noteRewind(d *state.Draft, f *state.Former) {
+func scheduleRewoundAlarm(d *state.Draft, f *state.FormerCheckpoint) {
 	if d.CheckpointAlarms.RaisedIn(f.Group, model.EventSubscriptionRewound).Len >= maxNamesInGroup {
 		return
 	}
@@ -34,7 +34,7 @@ func noteRewind(d *state.Draft, f *state.Former) {
 	d.PutCheckpointAlarm(a.Name(), a)
 }
 
-func noteUnsaved(d *state.Draft, x *state.Placement, refusal error) {
+func scheduleUnsavedAlarm(d *state.Draft, x *state.Placement, refusal error) {
 	a := *cmp.Or(d.CheckpointAlarms.Of(x.Name(), model.EventSubscriptionUnsaved), &state.CheckpointAlarm{
 		Group: x.Group, Subscription: x.Subscription, Kind: model.EventSubscriptionUnsaved, Since: d.Now.UTC(),
 		Reason: refusal.Error(), Due: d.Now.Add(d.Workloads.Of(x.Group).AlertAfter).UTC(),
@@ -46,7 +46,7 @@ func noteUnsaved(d *state.Draft, x *state.Placement, refusal error) {
 }
 
 // followUnsaved ends that alarm if the subscription has nothing more to lose.
-func (o *ownership) followUnsaved() {
+func (o *placementUpdate) updateUnsavedAlarm() {
 	a := o.d.CheckpointAlarms.Of(o.Name(), model.EventSubscriptionUnsaved)
 	switch {
 	case a == nil:
@@ -88,7 +88,7 @@ func AcceptRewinds(d *state.Draft, group string, subs []string) (rest []string) 
 
 // AnnounceCheckpointAlarms raises and ends the alarms that are due.
 func AnnounceCheckpointAlarms(d *state.Draft) {
-	var events batch
+	var events eventBatch
 	for a := range state.WhileRoom(d, d.CheckpointAlarms.Due(d.Now)) {
 		k := model.SubscriptionKey{Group: a.Group, Subscription: a.Subscription}
 		if a.Raised {
@@ -96,7 +96,7 @@ func AnnounceCheckpointAlarms(d *state.Draft) {
 			d.PutCheckpointAlarm(a.Name(), nil)
 		} else {
 			events.add(k, a.Kind, a.Reason)
-			d.PutCheckpointAlarm(a.Name(), raised(*a, d.Now))
+			d.PutCheckpointAlarm(a.Name(), asRaised(*a, d.Now))
 		}
 		events.emit(d, 1)
 		if len(events[0].data.Subscriptions) == namesInEvent {
@@ -106,7 +106,7 @@ func AnnounceCheckpointAlarms(d *state.Draft) {
 	events.emit(d, 0)
 }
 
-func raised(a state.CheckpointAlarm, now time.Time) *state.CheckpointAlarm {
+func asRaised(a state.CheckpointAlarm, now time.Time) *state.CheckpointAlarm {
 	a.Raised = true
 	a.Due = time.Time{}
 	if a.Kind == model.EventSubscriptionRewound {

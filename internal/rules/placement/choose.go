@@ -8,29 +8,29 @@ import (
 )
 
 // choose begins a choice whose effort counts towards the ledger entry's budget.
-func choose(d *state.Draft, x *state.Placement, purpose choice.Purpose) *choice.Choice {
+func newChoice(d *state.Draft, x *state.Placement, purpose choice.Purpose) *choice.Choice {
 	c := choice.For(&d.State, d.Now, x, purpose)
-	c.Judged = &d.Judged
+	c.Comparisons = &d.Comparisons
 	return c
 }
 
-func (o *ownership) choose(purpose choice.Purpose) *choice.Choice {
-	return choose(o.d, o.Placement, purpose)
+func (o *placementUpdate) newChoice(purpose choice.Purpose) *choice.Choice {
+	return newChoice(o.d, o.Placement, purpose)
 }
 
 // best returns the best worker. If there is none, the subscription is evaluated again when an objection lapses.
-func (o *ownership) best(purpose choice.Purpose) *state.Peer {
-	c := o.choose(purpose)
+func (o *placementUpdate) bestWorker(purpose choice.Purpose) *state.Peer {
+	c := o.newChoice(purpose)
 	if to := c.Best(); to != nil {
-		return o.noteChoice(to, c.Reason)
+		return o.recordChoice(to, c.Reason)
 	}
 	o.expects(time.Time{}, "It goes to the next worker that can take it.")
-	o.waitsUntil(c.Again, "An objection to a worker lapses.")
+	o.waitsUntil(c.RecheckAt, "An objection to a worker lapses.")
 	return nil
 }
 
 // noteChoice notes why a worker, which may be nil, is about to get the subscription.
-func (o *ownership) noteChoice(to *state.Peer, reason state.Reason) *state.Peer {
+func (o *placementUpdate) recordChoice(to *state.Peer, reason state.Reason) *state.Peer {
 	if to != nil {
 		o.chosen = to.ID
 		o.chosenFor = reason
@@ -38,7 +38,7 @@ func (o *ownership) noteChoice(to *state.Peer, reason state.Reason) *state.Peer 
 	return to
 }
 
-func (o *ownership) setNext(id string) {
+func (o *placementUpdate) setNext(id string) {
 	switch {
 	case id == o.chosen:
 		o.NextReason = o.chosenFor
@@ -50,8 +50,8 @@ func (o *ownership) setNext(id string) {
 
 // bestInGroup returns the best worker, and checks the group again when an objection lapses.
 func bestInGroup(d *state.Draft, x *state.Placement, purpose choice.Purpose) *state.Peer {
-	c := choose(d, x, purpose)
+	c := newChoice(d, x, purpose)
 	to := c.Best()
-	d.EnqueueGroupAt(x.Group, c.Again)
+	d.EnqueueGroupAt(x.Group, c.RecheckAt)
 	return to
 }

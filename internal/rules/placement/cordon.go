@@ -50,8 +50,8 @@ const cordonCause = "its worker is cordoned"
 
 // leaveCordoned moves a subscription off its cordoned owner. Unlike a drain, a cordon has no deadline. So the owner
 // serves on for as long as no other worker can take over.
-func (o *ownership) leaveCordoned() {
-	to := o.best(choice.ToMove)
+func (o *placementUpdate) leaveCordoned() {
+	to := o.bestWorker(choice.ToMove)
 	switch {
 	case to == nil:
 		o.Waiting = true

@@ -15,9 +15,9 @@ type Explanation struct {
 	// Summary says why a subscription is where it is, or why balancing moves nothing.
 	Summary string
 	// Workers are in the order in which they would get the work.
-	Workers []choice.Standing
+	Workers []choice.WorkerRanking
 	// Next has the earliest step first, and those without a time last.
-	Next []Step
+	Next []UpcomingStep
 }
 
 // Explain evaluates a subscription once. It changes d, which must be a scratch copy.
@@ -28,30 +28,30 @@ func (r Rules) Explain(d *state.Draft, k model.SubscriptionKey) (Explanation, er
 	}
 	purpose := choice.ToRun
 	switch {
-	case awaitsTry(x):
+	case awaitsNewVersionRetry(x):
 		purpose = choice.ToTry
 	case x.Running():
 		purpose = choice.ToMove
 	}
-	e := Explanation{Summary: summaryOf(&d.State, x), Workers: choose(d, x, purpose).Explain()}
+	e := Explanation{Summary: summaryOf(&d.State, x), Workers: newChoice(d, x, purpose).Explain()}
 	if limit := r.ServiceLimit(&d.State, x.Group); limit > 0 && Obstacle(&d.State, x) == "no_room" &&
-		d.Placements.Owned(x.Group) >= d.Peers.Places(x.Group) {
+		d.Placements.Owned(x.Group) >= d.Peers.TotalCapacity(x.Group) {
 		e.Summary += fmt.Sprintf(" The service's --max-subscriptions limits each worker to %d.", limit)
 	}
-	if x.Marks != nil {
+	if x.VersionFailures != nil {
 		e.Summary += fmt.Sprintf(" Its bad runs on the new version count against the rollout: %d so far.",
-			len(x.Marks.At))
+			len(x.VersionFailures.At))
 	}
-	o := r.ownershipOf(d, x)
+	o := r.newPlacementUpdate(d, x)
 	o.next = &e.Next
-	o.reconcile(new(batch), new(failureBatch))
+	o.reconcile(new(eventBatch), new(failureBatch))
 	if step := d.StepOf(x, d.Now); step != nil && x.Pause == nil && step.DueAt.After(d.Now) {
-		e.Next = append(e.Next, Step{What: "Its next step is due.", At: step.DueAt})
+		e.Next = append(e.Next, UpcomingStep{What: "Its next step is due.", At: step.DueAt})
 	}
 	if x.Next != "" && x.Owned() {
-		e.Next = append(e.Next, Step{What: "It goes to " + x.Next + "."})
+		e.Next = append(e.Next, UpcomingStep{What: "It goes to " + x.Next + "."})
 	}
-	slices.SortStableFunc(e.Next, func(a, b Step) int {
+	slices.SortStableFunc(e.Next, func(a, b UpcomingStep) int {
 		if a.At.IsZero() != b.At.IsZero() {
 			return b.At.Compare(a.At)
 		}
@@ -60,7 +60,7 @@ func (r Rules) Explain(d *state.Draft, k model.SubscriptionKey) (Explanation, er
 	return e, nil
 }
 
-func reasonWords() map[state.Reason]string {
+func reasonTexts() map[state.Reason]string {
 	return map[state.Reason]string{
 		"":                "That worker had the least load",
 		state.ForBalance:  "Balancing moved it there",
@@ -74,7 +74,7 @@ func reasonWords() map[state.Reason]string {
 	}
 }
 
-func obstacleWords() map[string]string {
+func obstacleTexts() map[string]string {
 	return map[string]string{
 		"resting":         "It rests, because it seems to crash its workers.",
 		"awaiting_return": "It waits for the return of its last owner.",
@@ -90,7 +90,7 @@ func obstacleWords() map[string]string {
 func summaryOf(s *state.State, x *state.Placement) string {
 	switch {
 	case x.Owned():
-		why := reasonWords()[x.Reason]
+		why := reasonTexts()[x.Reason]
 		if objection, found := x.Reason.Objection(); found {
 			why = "The objection to a worker with less load was that it " + objection
 		}
@@ -106,7 +106,7 @@ func summaryOf(s *state.State, x *state.Placement) string {
 	case len(runnersOf(s, x)) > 0:
 		return "A peer runs it that did not get it from coordsvc."
 	}
-	if words, found := obstacleWords()[Obstacle(s, x)]; found {
+	if words, found := obstacleTexts()[Obstacle(s, x)]; found {
 		return words
 	}
 	return "It has no owner."
@@ -119,7 +119,7 @@ func ExplainBalance(d *state.Draft, group string) Explanation {
 	var until time.Time
 	e.Summary, until = balanceSummary(d, group)
 	if !until.IsZero() {
-		e.Next = []Step{{"Balancing looks again.", until.UTC()}}
+		e.Next = []UpcomingStep{{"Balancing looks again.", until.UTC()}}
 	}
 	return e
 }
@@ -144,7 +144,7 @@ func balanceSummary(d *state.Draft, group string) (words string, until time.Time
 		return fmt.Sprintf("Balancing moves %s from %s to %s.", x.Subscription, x.Owner.ID, to.ID), time.Time{}
 	}
 	c := choice.InGroup(&d.State, d.Now, group)
-	if to := c.Receiver(); to == nil || d.Placements.Load(group, to.ID) > d.LeastLoad(group) {
+	if to := c.LeastLoadedAllowed(); to == nil || d.Placements.Load(group, to.ID) > d.LeastLoad(group) {
 		return "Balancing waits, because the least loaded worker cannot get work yet.", d.NextCheck(group)
 	}
 	return "No subscription can move: those on the busier workers are new, failing, pinned, too heavy, " +

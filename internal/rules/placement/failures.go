@@ -15,32 +15,32 @@ const failureWindow = 10 * time.Minute
 
 // fail records that the handler failed, or did not start in time. It tells the owner to stop, because a late start
 // could still succeed.
-func (o *ownership) fail(reason string) {
-	o.NotBefore = o.d.Now.Add(o.Standing().Fail(o.d.Now, o.Owner.ID, reason)).UTC()
+func (o *placementUpdate) fail(reason string) {
+	o.NotBefore = o.d.Now.Add(o.FailureStatus().RecordFailure(o.d.Now, o.Owner.ID, reason)).UTC()
 	o.revoke("", model.RunFailed, reason)
 	run := o.recordRun(o.d.Now)
 	o.addBadRun(&run)
 }
 
 // crash records that the owner crashed.
-func (o *ownership) crash(p *state.Peer) {
+func (o *placementUpdate) crash(p *state.Peer) {
 	cause := ""
 	if p.Placement != nil && p.Process() != o.Owner {
 		cause = p.Placement.CrashCause
 	}
-	o.noteEnd(model.RunCrashed, cause)
+	o.setRunEnd(model.RunCrashed, cause)
 	run := o.recordRun(model.Later(p.LastSeen, p.DisconnectedAt))
 	if o.Phase == model.PhaseStarting && o.r.diedBy(p).Before(o.Since) {
-		return // workers that die together turn stale one by one, and meanwhile get each other's work
+		return
 	}
 	o.addBadRun(&run)
-	o.Accuse(o.d.Placements.Suspects(o.Group, o.Owner))
+	o.AssignBlame(o.d.Placements.Suspects(o.Group, o.Owner))
 	if o.IsPoison(o.neighbours(run.EndedAt)) {
-		o.NotBefore = o.Rest()
+		o.NotBefore = o.Quarantine()
 	}
 }
 
-func (o *ownership) neighbours(at time.Time) iter.Seq[failures.Neighbour] {
+func (o *placementUpdate) neighbours(at time.Time) iter.Seq[failures.Neighbour] {
 	return func(yield func(failures.Neighbour) bool) {
 		for _, x := range o.d.Placements.All(o.Group) {
 			n := failures.Neighbour{History: &x.History, Owner: x.Owner}
@@ -55,9 +55,9 @@ func (o *ownership) neighbours(at time.Time) iter.Seq[failures.Neighbour] {
 }
 
 // heldBefore looks at the workers at the first crash of a series. Later crashes inherit its number.
-func (o *ownership) heldBefore(crash *failures.BadRun) int {
+func (o *placementUpdate) loadBeforeCrashes(crash *failures.BadRun) int {
 	held, found := o.d.Placements.HeldBefore(o.Group, o.d.Now.Add(-failures.LoopWindow))
-	if found || crash.Lasted < failures.MinProof {
+	if found || crash.Lasted < failures.MinHealthyRun {
 		return held
 	}
 	held = o.d.Placements.Count(o.Group, o.Owner.ID)
@@ -76,31 +76,31 @@ func (r Rules) diedBy(p *state.Peer) time.Time {
 	return model.Earlier(overdue, p.DisconnectedAt)
 }
 
-func (o *ownership) endBackoff() {
+func (o *placementUpdate) endBackoff() {
 	o.Resting = false
 	o.NotBefore = time.Time{}
 }
 
 // endBackoffEarly ends a wait or a rest if a worker of an untried version can take the subscription, as after an undo.
-func (o *ownership) endBackoffEarly() {
+func (o *placementUpdate) endBackoffEarly() {
 	if o.Streak == 0 || !o.BacksOff() {
 		return
 	}
 	// Another worker can take the retry, so the backoff would only delay it.
-	if o.choose(choice.ToRetry).Best() != nil {
+	if o.newChoice(choice.ToRetry).Best() != nil {
 		o.endBackoff()
 	}
 }
 
 // wakeIfOutageEnded spares the others the wait for a serving retry's proof. Among many retries some last by chance, so
 // this one counts only if nothing in the group has failed since its start.
-func (o *ownership) wakeIfOutageEnded() {
+func (o *placementUpdate) retryOthersIfOutageEnded() {
 	if o.SignAt.IsZero() || o.waitsUntil(o.SignAt, housekeeping) {
 		return
 	}
 	o.SignAt = time.Time{}
 	// If another subscription has failed meanwhile, the outage may not be over.
-	if !o.d.Placements.StreakGrewAfter(o.Group, o.Since) {
+	if !o.d.Placements.AnyFailedAfter(o.Group, o.Since) {
 		// After a long outage, the others would otherwise wait out their long backoffs.
 		o.d.QueueRecovery(o.Group, o.StreakRuns()[0].At)
 	}
@@ -108,16 +108,16 @@ func (o *ownership) wakeIfOutageEnded() {
 
 // wakeAfterRecoveries shortens the waits of the subscriptions whose streaks began together with one that works again.
 // It returns false if the work must continue in the next ledger entry.
-func wakeAfterRecoveries(d *state.Draft) (done bool) {
+func retryAfterRecoveries(d *state.Draft) (done bool) {
 	for group, onset := range d.Recoveries() {
-		from, to := onset.Add(-failures.SameCause), onset.Add(failures.SameCause)
+		from, to := onset.Add(-failures.SameCauseWindow), onset.Add(failures.SameCauseWindow)
 		for old := range d.Placements.RetryingFrom(group, from, to) {
 			if d.Full() {
 				d.QueueRecovery(group, onset)
 				return false
 			}
 			x := *old
-			x.NotBefore = model.Earlier(x.NotBefore, d.Now.Add(x.Standing().Wake()).UTC())
+			x.NotBefore = model.Earlier(x.NotBefore, d.Now.Add(x.FailureStatus().RetrySoon()).UTC())
 			d.PutPlacement(x.Name(), &x)
 		}
 	}
@@ -126,7 +126,7 @@ func wakeAfterRecoveries(d *state.Draft) (done bool) {
 
 // acquitAfterTrials lets the waiting suspects of each ended trial run. It returns false if the work must continue in
 // the next ledger entry.
-func acquitAfterTrials(d *state.Draft) (done bool) {
+func clearSuspectsAfterTrials(d *state.Draft) (done bool) {
 	for group := range d.EndedTrials() {
 		for old := d.Placements.NextToAcquit(group); old != nil; old = d.Placements.NextToAcquit(group) {
 			if d.Full() {
@@ -134,7 +134,7 @@ func acquitAfterTrials(d *state.Draft) (done bool) {
 				return false
 			}
 			x := *old
-			x.Acquit()
+			x.ClearBlame()
 			d.PutPlacement(x.Name(), &x)
 		}
 	}

@@ -26,7 +26,7 @@ func (r Rules) reconcileFleets(d *state.Draft) (done bool) {
 		if !found {
 			break
 		}
-		followWorker(d, c)
+		applyFleetChangeToRollout(d, c)
 		r.changeFleet(d, c)
 	}
 	for f := range state.WhileRoom(d, d.Fleets.Due(d.Now)) {
@@ -56,7 +56,7 @@ func (r Rules) changeFleet(d *state.Draft, c state.FleetChange) {
 		// A group that has crashed need not wait for more workers than it had.
 		f.Expected = r.sizeBeforeCrash(d, c.Group)
 	}
-	if d.Peers.Mixed(c.Group) {
+	if d.Peers.HasMixedVersions(c.Group) {
 		f.MixedSince = cmp.Or(f.MixedSince, now)
 	} else {
 		f.MixedSince = time.Time{}
@@ -71,8 +71,8 @@ func (r Rules) changeFleet(d *state.Draft, c state.FleetChange) {
 	f.ChangedAt = now
 	f.RestlessSince = now
 	f.Relaxed = false
-	if c.Arrived() {
-		if f.GatheringSince.IsZero() && (f.JoinsSince.IsZero() || now.Sub(f.JoinedAt) >= choice.CalmAfter) {
+	if c.BecameAvailable() {
+		if f.GatheringSince.IsZero() && (f.JoinsSince.IsZero() || now.Sub(f.JoinedAt) >= choice.SettleTime) {
 			f.JoinsSince = now
 		}
 		f.JoinedAt = now
@@ -107,7 +107,7 @@ func (r Rules) sizeBeforeCrash(d *state.Draft, group string) int {
 	var joins, leaves []time.Time
 	for _, p := range d.Peers.All(group) {
 		left := leftAt(p)
-		if !p.Gone() && p.FirstSeen.Before(leftAt(last)) { // it is back, as the first one after a network's outage
+		if !p.Gone() && p.FirstSeen.Before(leftAt(last)) { // it is the first worker to return after a network outage
 			left = leftAt(last)
 		}
 		if p.Placement != nil && leftAt(last).Sub(left) < r.Timeout(group) {

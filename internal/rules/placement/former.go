@@ -22,24 +22,24 @@ import (
 // maxFormers limits the former values of a group.
 const maxFormers = 2 * maxNames
 
-func formerOf(c *state.Checkpoint, cause model.FormerCause) *state.Former {
-	return &state.Former{
+func formerOf(c *state.Checkpoint, cause model.FormerCause) *state.FormerCheckpoint {
+	return &state.FormerCheckpoint{
 		Checkpoint: c.Checkpoint, Group: c.Group, Subscription: c.Subscription, Cause: cause, Token: c.Token,
 		Sequence: c.Sequence, SavedBy: c.SavedBy, Rollout: c.Rollout,
 	}
 }
 
-func keepFormer(d *state.Draft, f *state.Former) {
+func archiveCheckpoint(d *state.Draft, f *state.FormerCheckpoint) {
 	f.LostAt = d.Now.UTC()
 	addFormer(d, f)
 }
 
 // addFormer keeps a replaced checkpoint, whose LostAt must be set, so that an operator can restore it. If one with
 // the same cause exists, the older of the two moves to the list for `--undo --earlier`.
-func addFormer(d *state.Draft, f *state.Former) {
+func addFormer(d *state.Draft, f *state.FormerCheckpoint) {
 	old := d.Formers.Of(state.Name(f.Group, f.Subscription), f.Cause)
 	if f.Earlier || old != nil && old.LostAt.After(f.LostAt) {
-		keepEarlier(d, *f)
+		archiveSuperseded(d, *f)
 		return
 	}
 	// After a restore, a run may send several values before it stops.
@@ -48,12 +48,12 @@ func addFormer(d *state.Draft, f *state.Former) {
 		f.Repeated = old.Repeated
 	} else if old != nil {
 		f.Repeated = f.LostAt.Sub(old.LostAt) <= sameSeries
-		keepEarlier(d, *old)
+		archiveSuperseded(d, *old)
 	}
 	putFormer(d, f)
 }
 
-func putFormer(d *state.Draft, f *state.Former) {
+func putFormer(d *state.Draft, f *state.FormerCheckpoint) {
 	d.PutFormer(f)
 	if t := d.FormerTable(f.Earlier); t.In(f.Group).Len > maxFormers {
 		d.DeleteFormer(t.Oldest(f.Group))
@@ -61,27 +61,27 @@ func putFormer(d *state.Draft, f *state.Former) {
 }
 
 // keepRemoved turns the checkpoint of a removed member into a former value.
-func keepRemoved(d *state.Draft, name string) {
+func archiveRemovedCheckpoint(d *state.Draft, name string) {
 	group, sub := state.SplitName(name)
 	c := cmp.Or(d.Checkpoints.Get(name), &state.Checkpoint{Group: group, Subscription: sub})
 	f := formerOf(c, model.LostByRemoval)
 	f.Pause = cmp.Or(d.Placements.Get(name), &state.Placement{}).Pause
 	isEmpty := f.Checkpoint == model.Checkpoint{} && f.Pause == nil
 	if earlier := d.Formers.Get(f.Name()); !isEmpty && (f.Value != "" || earlier == nil || earlier.Value == "") {
-		keepFormer(d, f)
+		archiveCheckpoint(d, f)
 	}
 	d.PutCheckpoint(name, nil)
 }
 
 // returnRemoved lets a member that is added again within keep_removed go on where it was.
-func returnRemoved(d *state.Draft, name string) {
+func restoreRemovedCheckpoint(d *state.Draft, name string) {
 	f := d.Formers.Of(name, model.LostByRemoval)
 	if f == nil || f.PassedOver {
 		return
 	}
 	inTime := d.Now.Sub(f.LostAt) < d.Workloads.Of(f.Group).KeepRemoved
 	if inTime {
-		returnPause(d, f)
+		restorePause(d, f)
 	}
 	if !inTime || d.Checkpoints.Get(name) != nil { // an operator may have set one since
 		passed := *f
@@ -98,7 +98,7 @@ func returnRemoved(d *state.Draft, name string) {
 	}
 }
 
-func returnPause(d *state.Draft, f *state.Former) {
+func restorePause(d *state.Draft, f *state.FormerCheckpoint) {
 	x := placementOf(d, f.Group, f.Subscription)
 	if x != nil && x.Pause == nil && f.Pause != nil && !f.Pause.EndsBefore(d.Now) {
 		paused := *x
@@ -108,7 +108,7 @@ func returnPause(d *state.Draft, f *state.Former) {
 }
 
 // keepBeforeRollout keeps the value that a new version has started from. The first save of a run, c, replaces old.
-func keepBeforeRollout(d *state.Draft, x *state.Placement, old, c *state.Checkpoint) {
+func archiveBeforeRollout(d *state.Draft, x *state.Placement, old, c *state.Checkpoint) {
 	r := d.Rollouts.LastForward(x.Group)
 	if r == nil || r.Number == c.Rollout || !r.Includes(x.Run.Version, x.Run.StartedAt) {
 		return
@@ -120,13 +120,15 @@ func keepBeforeRollout(d *state.Draft, x *state.Placement, old, c *state.Checkpo
 	if hasOldVersion := len(r.From) > 0 || r.Unlabelled(); !isOwn && (old.Value != "" || hasOldVersion) {
 		f := formerOf(old, model.LostByRollout)
 		f.Rollout = r.Number
-		keepFormer(d, f)
+		archiveCheckpoint(d, f)
 	}
 }
 
-// Undo brings former values back, and restarts their subscriptions. It skips those that have changed since they were
-// chosen. It returns the names that it has changed, and the values that did not fit into the ledger entry.
-func (r Rules) Undo(d *state.Draft, chosen []*state.Former) (changed []string, rest []*state.Former, _ error) {
+// Undo restores previous checkpoint values, and restarts their subscriptions. It skips values that have changed since
+// they were selected. It returns the changed subscriptions, and the values that did not fit into the ledger entry.
+func (r Rules) Undo(
+	d *state.Draft, chosen []*state.FormerCheckpoint,
+) (changed []string, rest []*state.FormerCheckpoint, _ error) {
 	for i, f := range chosen {
 		if len(changed) > 0 && d.HalfFull() {
 			return changed, chosen[i:], nil
@@ -143,7 +145,7 @@ func (r Rules) Undo(d *state.Draft, chosen []*state.Former) (changed []string, r
 				return nil, nil, err
 			}
 		}
-		returnPause(d, f)
+		restorePause(d, f)
 		changed = append(changed, f.Subscription)
 	}
 	return changed, nil, nil
@@ -154,7 +156,7 @@ func (r Rules) ForgetFormers(d *state.Draft) {
 	if d.Formers.Len()+d.EarlierFormers.Len() == 0 {
 		return
 	}
-	for _, t := range []*state.Formers{&d.Formers, &d.EarlierFormers} {
+	for _, t := range []*state.FormerCheckpoints{&d.Formers, &d.EarlierFormers} {
 		for f := range state.WhileRoom(d, t.LostBy(d.Now.Add(-model.FormerKeptFor))) {
 			d.DeleteFormer(f)
 		}

@@ -18,19 +18,19 @@ const (
 	sameSeries = 26 * time.Hour
 )
 
-func keepEarlier(d *state.Draft, f state.Former) {
+func archiveSuperseded(d *state.Draft, f state.FormerCheckpoint) {
 	if f.Value == "" || f.Cause == model.LostByRollout {
 		return
 	}
 	f.Earlier = true
-	if outdated := setAside(&d.State, &f); outdated != nil {
+	if outdated := setAsideValueOfRun(&d.State, &f); outdated != nil {
 		d.DeleteFormer(outdated)
 	}
-	for d.EarlierFormers.Get(f.Name()) != nil { // one ledger entry has one time
+	for d.EarlierFormers.Get(f.Name()) != nil {
 		f.LostAt = f.LostAt.Add(time.Nanosecond)
 	}
 	putFormer(d, &f)
-	var all []*state.Former
+	var all []*state.FormerCheckpoint
 	for _, earlier := range d.EarlierFormers.All(f.Group, f.Subscription, string(f.Cause)) {
 		all = append(all, earlier)
 	}
@@ -40,7 +40,7 @@ func keepEarlier(d *state.Draft, f state.Former) {
 }
 
 // leastUseful returns the newest value that only continues a series, or else the oldest.
-func leastUseful(oldestFirst []*state.Former) *state.Former {
+func leastUseful(oldestFirst []*state.FormerCheckpoint) *state.FormerCheckpoint {
 	for _, f := range slices.Backward(oldestFirst) {
 		if f.Repeated {
 			return f
@@ -51,7 +51,7 @@ func leastUseful(oldestFirst []*state.Former) *state.Former {
 
 // adoptFormer stores a former value from another store, unless this one has it already. It leaves out a rollout's,
 // because that rollout is not this store's.
-func adoptFormer(d *state.Draft, f state.Former) {
+func importFormer(d *state.Draft, f state.FormerCheckpoint) {
 	for known := range d.AllFormers(f.Group, f.Subscription) {
 		if known.Cause == f.Cause && known.Value == f.Value && known.LostAt.Sub(f.LostAt).Abs() < time.Second {
 			return

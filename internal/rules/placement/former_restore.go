@@ -28,10 +28,10 @@ func KeepReplaced(backup, replaced map[string][]byte, now time.Time) map[string]
 	d.Open(now)
 	for f := range old.AllFormers() {
 		kept := *f
-		kept.PassedOver = true // keep_removed would skip work if the users' own data has gone back too
-		adoptFormer(d, kept)
+		kept.PassedOver = true
+		importFormer(d, kept)
 	}
-	stillOffered := offerAgain(d, &old)
+	stillOffered := carryOverRewinds(d, &old)
 	for name, c := range old.Checkpoints.All() {
 		restored := cmp.Or(d.Checkpoints.Get(name), &state.Checkpoint{})
 		if c.Value == "" || c.Value == restored.Value {
@@ -41,16 +41,16 @@ func KeepReplaced(backup, replaced map[string][]byte, now time.Time) map[string]
 		_, isOtherStore := old.Terms.GapOf(restored.Token)
 		f.Earlier = c.SavedAt.Before(restored.SavedAt) || isOtherStore && model.IsBehind(c.Value, restored.Value) ||
 			stillOffered[name]
-		keepFormer(d, f)
+		archiveCheckpoint(d, f)
 		if !f.Earlier {
-			noteRewind(d, f)
+			scheduleRewoundAlarm(d, f)
 		}
 	}
 	return d.Close()
 }
 
 // offerAgain keeps the rewinds open that the replaced store had itself, and returns their subscriptions.
-func offerAgain(d *state.Draft, old *state.State) map[string]bool {
+func carryOverRewinds(d *state.Draft, old *state.State) map[string]bool {
 	offered := map[string]bool{}
 	for _, a := range old.CheckpointAlarms.All() {
 		name := state.Name(a.Group, a.Subscription)
@@ -60,8 +60,8 @@ func offerAgain(d *state.Draft, old *state.State) map[string]bool {
 		}
 		restored := cmp.Or(d.Checkpoints.Get(name), &state.Checkpoint{})
 		if f.Value != restored.Value && f.LostAt.After(restored.SavedAt) {
-			keepFormer(d, new(*f))
-			noteRewind(d, f)
+			archiveCheckpoint(d, new(*f))
+			scheduleRewoundAlarm(d, f)
 			offered[name] = true
 		}
 	}
@@ -69,7 +69,7 @@ func offerAgain(d *state.Draft, old *state.State) map[string]bool {
 }
 
 // setAside returns the earlier value that a restore has kept of a run, or nil.
-func setAside(s *state.State, f *state.Former) *state.Former {
+func setAsideValueOfRun(s *state.State, f *state.FormerCheckpoint) *state.FormerCheckpoint {
 	for _, earlier := range s.EarlierFormers.All(f.Group, f.Subscription, string(f.Cause)) {
 		if f.Cause == model.LostByRestore && f.Token != 0 && earlier.Token == f.Token {
 			return earlier
@@ -82,18 +82,18 @@ func setAside(s *state.State, f *state.Former) *state.Former {
 // never issued it.
 func keepIfRestored(d *state.Draft, who model.Saver, s *model.Save) {
 	token := uint64(max(s.Token, 0))
-	void := voidFor(&d.State, who)
+	void := lastVoidTokenFor(&d.State, who)
 	_, skipped := d.Terms.GapOf(token)
 	unknown := skipped || token > d.Number
-	if token == 0 || !unknown && token > void || !isValid(who.PeerKey, s) {
+	if token == 0 || !unknown && token > void || !isValidSave(who.PeerKey, s) {
 		return
 	}
-	f := &state.Former{
+	f := &state.FormerCheckpoint{
 		Group: who.Group, Subscription: s.Subscription, Cause: model.LostByRestore, Token: token, Sequence: s.Sequence,
 		SavedBy: who.InstanceID, Checkpoint: model.Checkpoint{Value: model.CheckpointValue(*s.JSON)},
 	}
 	stored := cmp.Or(d.Checkpoints.LookUp(f.Group, f.Subscription), &state.Checkpoint{})
-	old := cmp.Or(d.Formers.Get(f.Name()), &state.Former{})
+	old := cmp.Or(d.Formers.Get(f.Name()), &state.FormerCheckpoint{})
 	backupIsNewer := token < stored.Token && stored.Token <= void
 	cameLate := token < old.Token || token == old.Token && 0 < f.Sequence && f.Sequence <= old.Sequence
 	if f.Value == stored.Value || backupIsNewer || cameLate {
@@ -101,17 +101,17 @@ func keepIfRestored(d *state.Draft, who model.Saver, s *model.Save) {
 	}
 	if token != old.Token {
 		fromWrongStore := unknown && !d.Terms.FollowsRestore() && model.IsBehind(f.Value, stored.Value)
-		f.Earlier = fromWrongStore || setAside(&d.State, f) != nil
+		f.Earlier = fromWrongStore || setAsideValueOfRun(&d.State, f) != nil
 		if !f.Earlier {
-			noteRewind(d, f)
+			scheduleRewoundAlarm(d, f)
 		}
 	}
-	keepFormer(d, f)
+	archiveCheckpoint(d, f)
 }
 
 // isValid checks a save for which no placement vouches.
-func isValid(who model.PeerKey, s *model.Save) bool {
+func isValidSave(who model.PeerKey, s *model.Save) bool {
 	isWrong := func(id string) bool { return model.DefaultLimits().CheckID("", id) != nil }
-	return s.JSON != nil && model.CheckpointFault(*s.JSON) == "" &&
+	return s.JSON != nil && model.ValidateCheckpoint(*s.JSON) == "" &&
 		!slices.ContainsFunc([]string{who.Group, who.InstanceID, s.Subscription}, isWrong)
 }

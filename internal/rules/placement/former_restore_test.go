@@ -24,13 +24,13 @@ func TestKeepReplaced(t *testing.T) {
 		c.Value = value
 		d.PutCheckpoint(state.Name("g", "s"), &c)
 		if rewoundFrom != "" {
-			f := &state.Former{Group: "g", Subscription: "s", Cause: model.LostByRestore, Token: 15}
+			f := &state.FormerCheckpoint{Group: "g", Subscription: "s", Cause: model.LostByRestore, Token: 15}
 			f.Value = rewoundFrom
-			keepFormer(d, f)
-			noteRewind(d, f)
+			archiveCheckpoint(d, f)
+			scheduleRewoundAlarm(d, f)
 		}
 		records := d.Close()
-		require.NoError(t, state.AddGap(records, state.Gap{LastSkipped: uint64(first) - 1}, false))
+		require.NoError(t, state.AddGap(records, state.SkippedRange{LastSkipped: uint64(first) - 1}, false))
 		records["secret/checkpoint/g/damaged"] = []byte("{")
 		return records
 	}

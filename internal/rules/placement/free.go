@@ -9,7 +9,7 @@ import (
 )
 
 // place grants a free subscription to a worker, unless it must wait.
-func (o *ownership) place() {
+func (o *placementUpdate) place() {
 	s := &o.d.State
 	o.endBackoffEarly()
 	runners := runnersOf(s, o.Placement)
@@ -19,13 +19,13 @@ func (o *ownership) place() {
 	case len(runners) > 0:
 		// A peer is running the subscription without owning it. That peer may become the owner. No other worker may
 		// start meanwhile.
-		to = o.noteChoice(adopter(s, o.d.Now, o.Placement, runners), state.ForAdoption)
+		to = o.recordChoice(workerToAdopt(s, o.d.Now, o.Placement, runners), state.ForAdoption)
 		o.Waiting = runners[0].Placement != nil
-	case o.waitsUntil(s.UnknownUntil(o.Placement), "It is placed, unless a worker reports that it runs it."):
+	case o.waitsUntil(s.OwnerUnknownUntil(o.Placement), "It is placed, unless a worker reports that it runs it."):
 	case o.AwaitsReturn:
 		o.Waiting = true
 		if choice.Fits(s, o.peer(o.Last), o.Placement) {
-			to = o.noteChoice(o.peer(o.Last), state.ForReturn)
+			to = o.recordChoice(o.peer(o.Last), state.ForReturn)
 		}
 	case o.Resting, !o.NotBefore.IsZero(), takeover.HeldByClaim(s, o.Name()):
 	case o.r.takeover().HeldByAssignment(s, o.d.Now, o.Name()):
@@ -43,7 +43,7 @@ func (o *ownership) place() {
 		o.Waiting = true
 		return
 	default:
-		to = o.best(choice.ToRun)
+		to = o.bestWorker(choice.ToRun)
 		o.Waiting = o.d.AnyOffer(o.Group, o.Subscription)
 	}
 	if to != nil {
@@ -56,7 +56,7 @@ func (o *ownership) place() {
 
 // successorIsStopping reports whether the subscription should wait for its chosen successor. That is so if the
 // successor is full only because it is still stopping a subscription, and no other worker is available.
-func (o *ownership) successorIsStopping() bool {
+func (o *placementUpdate) successorIsStopping() bool {
 	next := o.peer(o.Next)
 	if !choice.Offers(&o.d.State, next, o.Placement) ||
 		o.d.Placements.Count(o.Group, o.Next) > next.Placement.Capacity {
@@ -65,7 +65,7 @@ func (o *ownership) successorIsStopping() bool {
 	if owned, _ := o.d.Placements.ListSize(o.Group, o.Next); owned < next.Placement.Capacity {
 		return false
 	}
-	return o.choose(choice.ToSwap).Best() == nil
+	return o.newChoice(choice.ToSwap).Best() == nil
 }
 
 // assignmentPoll is how often the rules try again to place a subscription while a peer has an open assignment for it.

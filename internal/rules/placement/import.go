@@ -13,7 +13,7 @@ import (
 type ImportCounts struct{ Members, Checkpoints, Pauses, Running int }
 
 // CountImport compares subscriptions of an export with those of a group.
-func CountImport(s *state.State, now time.Time, group string, all []state.Exported) (n ImportCounts) {
+func CountImport(s *state.State, now time.Time, group string, all []state.ExportedSubscription) (n ImportCounts) {
 	for i := range all {
 		e := &all[i]
 		name := state.Name(group, e.Subscription)
@@ -34,13 +34,15 @@ func CountImport(s *state.State, now time.Time, group string, all []state.Export
 	return n
 }
 
-func addsPause(e, here *state.Exported, now time.Time) bool {
+func addsPause(e, here *state.ExportedSubscription, now time.Time) bool {
 	return e.Pause != nil && !e.Pause.EndsBefore(now) && (here.Pause == nil || here.Pause.EndsBefore(e.Pause.Until))
 }
 
 // Import stores subscriptions of an export, and returns those that did not fit into the ledger entry. All records of a
 // subscription share one entry, so that it cannot start without its checkpoint.
-func (r Rules) Import(d *state.Draft, group string, all []state.Exported) (rest []state.Exported, _ error) {
+func (r Rules) Import(
+	d *state.Draft, group string, all []state.ExportedSubscription,
+) (rest []state.ExportedSubscription, _ error) {
 	for i := range all {
 		if i > 0 && d.HalfFull() {
 			return all[i:], nil
@@ -52,7 +54,7 @@ func (r Rules) Import(d *state.Draft, group string, all []state.Exported) (rest 
 	return nil, nil
 }
 
-func (r Rules) importOne(d *state.Draft, group string, e *state.Exported) error {
+func (r Rules) importOne(d *state.Draft, group string, e *state.ExportedSubscription) error {
 	name := state.Name(group, e.Subscription)
 	isNewMember := e.IsMember && d.Members.Get(name) == nil
 	if isNewMember || e.Pause != nil && placementOf(d, group, e.Subscription) == nil {
@@ -65,7 +67,7 @@ func (r Rules) importOne(d *state.Draft, group string, e *state.Exported) error 
 	}
 	here := d.ExportOne(name)
 	if addsPause(e, &here, d.Now) { // its workers may not have offered the name yet
-		o := r.ownershipOf(d, cmp.Or(d.Placements.Get(name), newPlacement(d, group, e.Subscription)))
+		o := r.newPlacementUpdate(d, cmp.Or(d.Placements.Get(name), newPlacement(d, group, e.Subscription)))
 		o.pause(e.Pause.Reason, e.Pause.Until)
 		d.PutPlacement(name, o.Placement)
 	}
@@ -77,8 +79,11 @@ func (r Rules) importOne(d *state.Draft, group string, e *state.Exported) error 
 	return r.replaceProgress(d, k, e.Checkpoint, e.Step, model.LostByOperator)
 }
 
-// ImportFormers stores former values of an export, and returns those that did not fit into the ledger entry.
-func (r Rules) ImportFormers(d *state.Draft, group string, all []state.Former) (rest []state.Former, _ error) {
+// ImportFormers stores the previous checkpoint values of an export, and returns those that did not fit into the ledger
+// entry.
+func (r Rules) ImportFormers(
+	d *state.Draft, group string, all []state.FormerCheckpoint,
+) (rest []state.FormerCheckpoint, _ error) {
 	if err := quota.AdmitMemory(&d.State, r.Config, group); err != nil {
 		return nil, err
 	}
@@ -88,7 +93,7 @@ func (r Rules) ImportFormers(d *state.Draft, group string, all []state.Former) (
 		}
 		f := all[i]
 		f.PassedOver = f.PassedOver || d.Members.LookUp(group, f.Subscription) != nil
-		adoptFormer(d, f)
+		importFormer(d, f)
 	}
 	return nil, nil
 }

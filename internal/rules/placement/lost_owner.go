@@ -23,7 +23,7 @@ const cutOffMargin = 2 * time.Second
 
 // loseOwner handles an owner that finished, turned stale, restarted, was removed or no longer sends can_serve.
 // p is the current record under the owner's instance id, or nil.
-func (o *ownership) loseOwner(p *state.Peer) {
+func (o *placementUpdate) loseOwner(p *state.Peer) {
 	same := p != nil && p.Process() == o.Owner
 	var drain *state.Drain
 	if p != nil {
@@ -35,16 +35,16 @@ func (o *ownership) loseOwner(p *state.Peer) {
 	if o.StoppedBy.IsZero() { // this is the first evaluation since the loss
 		o.Crashed = !drained && !optedOut
 		if o.Crashed && o.RemovedToken != o.Token {
-			o.CutOff = cmp.Or(o.CutOff, state.Holder{ID: o.Owner.ID, Token: o.Token})
+			o.CutOff = cmp.Or(o.CutOff, state.RunHolder{ID: o.Owner.ID, Token: o.Token})
 		}
 		switch {
 		case o.Phase == model.PhaseStopping: // the run was ending anyway
 		case drained:
-			o.noteEnd(model.RunDrained, "")
+			o.setRunEnd(model.RunDrained, "")
 		case optedOut:
-			o.noteEnd(model.RunRemoved, "the worker no longer sends can_serve")
+			o.setRunEnd(model.RunRemoved, "the worker no longer sends can_serve")
 		case p == nil:
-			o.noteEnd(model.RunRemoved, "the peer was removed")
+			o.setRunEnd(model.RunRemoved, "the peer was removed")
 		default:
 			o.crash(p)
 		}
@@ -64,7 +64,7 @@ func (o *ownership) loseOwner(p *state.Peer) {
 
 // noteCrashBetweenRuns keeps a subscription whose offer has ended with a crash while it waited for a retry. In an
 // outage, handlers often fail before their processes exit.
-func (o *ownership) noteCrashBetweenRuns() {
+func (o *placementUpdate) detectCrashBetweenRuns() {
 	if o.Owned() || o.wanted || o.OfMember {
 		return
 	}
@@ -75,13 +75,13 @@ func (o *ownership) noteCrashBetweenRuns() {
 }
 
 // isOrphaned includes an orphan that has yet to open.
-func (o *ownership) isOrphaned() bool {
+func (o *placementUpdate) isOrphaned() bool {
 	return peers.PeerWithOrphan(o.d, o.key()) != nil || o.d.Peers.Dropped(o.Group, o.Subscription)
 }
 
 // lostOwnerStopsBy returns when a lost owner that may still run counts as stopped. It has not timed out if its record
 // was removed, or if a new process has its id.
-func (o *ownership) lostOwnerStopsBy(timedOut bool) time.Time {
+func (o *placementUpdate) lostOwnerStopsBy(timedOut bool) time.Time {
 	if timedOut {
 		return o.d.Now.Add(cutOffMargin)
 	}
@@ -101,14 +101,14 @@ func (o *ownership) lostOwnerStopsBy(timedOut bool) time.Time {
 
 // mayAwaitReturn is false for a failing subscription, because its last worker may be the cause. It is also false if an
 // operator wants the subscription elsewhere.
-func (o *ownership) mayAwaitReturn() bool {
+func (o *placementUpdate) mayAwaitReturn() bool {
 	sentAway := o.peer(o.Last).Cordoned() || o.PinnedTo != "" && o.PinnedTo != o.Last
 	// A failing subscription may be what keeps its worker from returning.
 	return o.workload.ReturnWithin > 0 && !o.Failing() && !sentAway
 }
 
 // awaitReturn keeps the subscription free for return_within, so that its departed owner can restart and get it back.
-func (o *ownership) awaitReturn() {
+func (o *placementUpdate) awaitReturn() {
 	if o.mayAwaitReturn() && !o.Resting && o.NotBefore.IsZero() {
 		o.NotBefore = o.d.Now.Add(o.workload.ReturnWithin).UTC()
 		o.AwaitsReturn = true
@@ -116,11 +116,11 @@ func (o *ownership) awaitReturn() {
 }
 
 // followReplaced applies the transitions of a subscription whose owner was replaced while it was reachable.
-func (o *ownership) followReplaced(p *state.Peer, replaced *state.Replaced) {
+func (o *placementUpdate) handleReplacedOwner(p *state.Peer, replaced *state.ReplacedProcess) {
 	const cause = "a new process has the worker's id"
 	switch {
 	case replaced.Stopped:
-		o.noteEnd(model.RunRestarted, cause)
+		o.setRunEnd(model.RunRestarted, cause)
 		o.awaitReturn()
 		o.makeFree()
 	case !o.waitsUntil(peers.ReplacedDeadline(o.d, replaced),

@@ -10,10 +10,10 @@ import (
 func (r Rules) EditMembers(
 	d *state.Draft, group string, e model.MemberEdit, counts *model.MemberCounts,
 ) (rest model.MemberEdit, _ error) {
-	if err := r.roomToDeclare(d, group, growth(d, group, e)); err != nil {
+	if err := r.roomToDeclare(d, group, memberGrowth(d, group, e)); err != nil {
 		return e, err
 	}
-	for e.Len() > 0 && !d.Full() { // each part makes the workers report their whole lists, so parts are large
+	for e.Len() > 0 && !d.Full() {
 		if len(e.Remove) > 0 {
 			removeMember(d, state.Name(group, e.Remove[0]), counts)
 			e.Remove = e.Remove[1:]
@@ -26,7 +26,7 @@ func (r Rules) EditMembers(
 }
 
 // growth returns how many more members the group has after an edit.
-func growth(d *state.Draft, group string, e model.MemberEdit) (more int) {
+func memberGrowth(d *state.Draft, group string, e model.MemberEdit) (more int) {
 	for _, m := range e.Put {
 		if d.Members.Get(state.Name(group, m.Subscription)) == nil {
 			more++
@@ -46,7 +46,7 @@ func removeMember(d *state.Draft, name string, counts *model.MemberCounts) {
 	if d.Members.Get(name) != nil {
 		d.PutMember(name, nil)
 		if !d.Wanted(state.SplitName(name)) {
-			keepRemoved(d, name)
+			archiveRemovedCheckpoint(d, name)
 		}
 		counts.Removed++
 		relaxBalance(d, state.GroupOf(name))
@@ -79,7 +79,7 @@ func putMember(d *state.Draft, group string, m model.Member, counts *model.Membe
 	}
 	d.PutMember(name, record)
 	if old == nil {
-		returnRemoved(d, name)
+		restoreRemovedCheckpoint(d, name)
 	}
 }
 
@@ -105,15 +105,15 @@ func configOutdated(s *state.State, x *state.Placement) bool {
 }
 
 // followMember applies a change of the subscription's member. A new config restarts it on the same worker.
-func (o *ownership) followMember() {
+func (o *placementUpdate) applyMemberChange() {
 	m := o.d.Members.Get(o.Name())
-	removed := o.removed()
+	removed := o.isRemovedMember()
 	o.NewConfig = o.NewConfig || m != nil && o.Token == 0
 	o.OfMember = m != nil || removed
 	if removed {
 		o.RemovedToken = o.Token
-		o.CutOff = state.Holder{}
-		o.overtakeMove(model.RunRemoved, memberRemoved)
+		o.CutOff = state.RunHolder{}
+		o.overrideMoveReason(model.RunRemoved, memberRemoved)
 	}
 	if removed && !o.Owned() {
 		o.Pause = nil
@@ -124,24 +124,24 @@ func (o *ownership) followMember() {
 	}
 	o.ConfigRevision = configRevision(m)
 	o.cancelPreparation()
-	if removed { // ownerUnfit stops it
+	if removed { // whyOwnerMustStop will stop it
 		return
 	}
 	o.NewConfig = true
-	o.startAfresh("its config has changed")
+	o.restartAfterChange("its config has changed")
 }
 
 // startAfresh restarts the subscription on the same worker, after a change that may be the fix for its failures.
-func (o *ownership) startAfresh(cause string) {
-	o.overtakeMove(model.RunRestarted, cause)
+func (o *placementUpdate) restartAfterChange(cause string) {
+	o.overrideMoveReason(model.RunRestarted, cause)
 	if o.Streak > 0 {
 		o.forgetBadRuns()
 	}
 	if o.Running() {
-		o.noteChoice(o.peer(o.Owner.ID), state.ForRestart)
+		o.recordChoice(o.peer(o.Owner.ID), state.ForRestart)
 		o.revoke(o.Owner.ID, model.RunRestarted, cause)
 	}
 }
 
 // removed reports whether the subscription was a member, and should no longer run.
-func (o *ownership) removed() bool { return o.OfMember && !o.wanted }
+func (o *placementUpdate) isRemovedMember() bool { return o.OfMember && !o.wanted }

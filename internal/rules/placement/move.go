@@ -19,12 +19,12 @@ func (r Rules) Move(d *state.Draft, k model.SubscriptionKey, to string) (*state.
 	if old == nil || old.Retired {
 		return nil, model.NotFound("declared or offered subscription", k.Group+"/"+k.Subscription)
 	}
-	o := ownership{Placement: new(*old), r: r, d: d}
+	o := placementUpdate{Placement: new(*old), r: r, d: d}
 	target, obstacle := o.moveTarget(to)
 	if obstacle != "" {
 		return nil, model.UnmovableError(obstacle)
 	}
-	o.noteChoice(target, state.ForOperator)
+	o.recordChoice(target, state.ForOperator)
 	o.PinnedTo = target.ID
 	o.PrepareAfter = time.Time{}
 	switch {
@@ -42,7 +42,7 @@ func (r Rules) Move(d *state.Draft, k model.SubscriptionKey, to string) (*state.
 }
 
 // moveTarget returns the worker for an operator's move, or else what prevents the move.
-func (o *ownership) moveTarget(id string) (to *state.Peer, obstacle string) {
+func (o *placementUpdate) moveTarget(id string) (to *state.Peer, obstacle string) {
 	s := &o.d.State
 	switch {
 	case o.Pause != nil:
@@ -56,7 +56,7 @@ func (o *ownership) moveTarget(id string) (to *state.Peer, obstacle string) {
 	case o.Next != "" && o.Next != o.Owner.ID && o.obstacleOn(o.Next) == "": // it is moving already
 		return o.peer(o.Next), ""
 	}
-	to = o.choose(choice.ToMove).Best()
+	to = o.newChoice(choice.ToMove).Best()
 	if to == nil {
 		return nil, "no other healthy worker offers it and has room"
 	}
@@ -64,12 +64,12 @@ func (o *ownership) moveTarget(id string) (to *state.Peer, obstacle string) {
 }
 
 // obstacleOn returns why a worker cannot take the subscription, or "".
-func (o *ownership) obstacleOn(id string) string {
+func (o *placementUpdate) obstacleOn(id string) string {
 	p := o.peer(id)
 	if p == nil {
 		return fmt.Sprintf("the group has no worker %q", id)
 	}
-	if words := o.choose(choice.ToObey).Refusal(p); words != "" {
+	if words := o.newChoice(choice.ToObey).Refusal(p); words != "" {
 		return fmt.Sprintf("%q %s", id, words)
 	}
 	return ""
@@ -77,7 +77,7 @@ func (o *ownership) obstacleOn(id string) string {
 
 // MoveTargets returns up to so many other workers that can take a subscription, the least loaded first.
 func (r Rules) MoveTargets(d *state.Draft, k model.SubscriptionKey, limit int) (ids []string) {
-	o := ownership{Placement: placementOf(d, k.Group, k.Subscription), r: r, d: d}
+	o := placementUpdate{Placement: placementOf(d, k.Group, k.Subscription), r: r, d: d}
 	if o.Placement == nil {
 		return nil
 	}
@@ -90,8 +90,8 @@ func (r Rules) MoveTargets(d *state.Draft, k model.SubscriptionKey, limit int) (
 }
 
 // checkPin ends a pin once the subscription is neither on its worker nor on the way there.
-func (o *ownership) checkPin() {
-	if o.PinnedTo != o.ChargedTo() {
+func (o *placementUpdate) checkPin() {
+	if o.PinnedTo != o.CountsAgainst() {
 		o.PinnedTo = ""
 	}
 }

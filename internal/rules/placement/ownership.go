@@ -15,7 +15,7 @@ import (
 
 // The type ownership applies the phase transitions to one subscription. Its methods change a copy of the record, which
 // the caller then stores.
-type ownership struct {
+type placementUpdate struct {
 	*state.Placement
 
 	r        Rules
@@ -27,7 +27,7 @@ type ownership struct {
 	chosen    string
 	chosenFor state.Reason
 	// next collects what will happen. It is nil except in an explanation.
-	next *[]Step
+	next *[]UpcomingStep
 }
 
 // placementOf returns a subscription's stored placement. If there is none, but the subscription should run, it returns
@@ -43,14 +43,14 @@ func newPlacement(d *state.Draft, group, sub string) *state.Placement {
 	return &state.Placement{Group: group, Subscription: sub, Phase: model.PhaseFree, Since: d.Now.UTC()}
 }
 
-func (r Rules) ownershipOf(d *state.Draft, x *state.Placement) *ownership {
-	return &ownership{
+func (r Rules) newPlacementUpdate(d *state.Draft, x *state.Placement) *placementUpdate {
+	return &placementUpdate{
 		Placement: new(*x), r: r, d: d, workload: d.Workloads.Of(x.Group), wanted: d.Wanted(x.Group, x.Subscription),
 	}
 }
 
 // reconcile advances a subscription by at most one phase. If the record changes, it is queued to be evaluated again.
-func (o *ownership) reconcile(events *batch, badRuns *failureBatch) {
+func (o *placementUpdate) reconcile(events *eventBatch, badRuns *failureBatch) {
 	d := o.d
 	name := o.Name()
 	knownRuns := len(d.EndedRuns())
@@ -58,15 +58,15 @@ func (o *ownership) reconcile(events *batch, badRuns *failureBatch) {
 	o.Waiting = false
 	o.Retired = false
 	o.Due = time.Time{}
-	if o.Marks != nil {
-		o.DropMarks(d.Rollouts.Current(o.Group).ForJudgement())
+	if o.VersionFailures != nil {
+		o.DropVersionFailures(d.Rollouts.Current(o.Group).ForFailureRules())
 	}
-	o.pardonReturned()
+	o.withdrawFalseCrashes()
 	o.endWaits(events)
-	o.followMember()
-	o.followUnsaved()
+	o.applyMemberChange()
+	o.updateUnsavedAlarm()
 	o.checkPreparer()
-	o.noteCrashBetweenRuns()
+	o.detectCrashBetweenRuns()
 	switch {
 	case o.Owned():
 		o.checkOwner()
@@ -86,46 +86,46 @@ func (o *ownership) reconcile(events *batch, badRuns *failureBatch) {
 	o.checkPin()
 	o.waitsUntil(o.Expire(d.Now), housekeeping)
 	o.updateAlarm(events)
-	o.followPostponed()
+	o.updatePostponedStall()
 	if !reflect.DeepEqual(o.Placement, d.Placements.Get(name)) {
 		d.PutPlacement(name, o.Placement)
 	}
 }
 
-func (o *ownership) key() model.SubscriptionKey {
+func (o *placementUpdate) key() model.SubscriptionKey {
 	return model.SubscriptionKey{Group: o.Group, Subscription: o.Subscription}
 }
 
-func (o *ownership) peer(id string) *state.Peer { return o.d.Peers.Get(state.Name(o.Group, id)) }
+func (o *placementUpdate) peer(id string) *state.Peer { return o.d.Peers.Get(state.Name(o.Group, id)) }
 
 // retire prepares the deletion of a subscription that has no owner and should no longer run. If the record is still
 // needed, as to resolve its orphans, it is kept for now, and marked as Retired.
-func (o *ownership) retire(events *batch) {
+func (o *placementUpdate) retire(events *eventBatch) {
 	o.Next = ""
 	// A peer that picks its own subscriptions could still claim this subscription. So leave the orphans unresolved if
 	// the group has such peers.
-	if o.OfMember || !o.Crashed && o.d.Peers.Choosers(o.Group) == 0 {
-		o.Retired = o.d.EnqueueOrphans(o.Group, o.Subscription) || o.outlastsRestore()
+	if o.OfMember || !o.Crashed && o.d.Peers.CountHealthyWatched(o.Group) == 0 {
+		o.Retired = o.d.EnqueueOrphans(o.Group, o.Subscription) || o.neededAfterRestore()
 	}
-	if o.OfMember && len(o.d.Peers.Runners(o.Group, o.Subscription, 1)) > 0 { // that peer may yet leave an orphan
+	if o.OfMember && len(o.d.Peers.Runners(o.Group, o.Subscription, 1)) > 0 {
 		o.Retired = true
 	}
 	o.endAlarm(events, "retired")
 }
 
 // checkOwner applies the transitions of a subscription that has an owner.
-func (o *ownership) checkOwner() {
+func (o *placementUpdate) checkOwner() {
 	p := o.peer(o.Owner.ID)
 	switch replaced := p.FindReplaced(o.Owner.Incarnation); {
 	case o.workload.WatchOnly:
-		o.noteEnd(model.RunRemoved, "the workload has turned placement off")
+		o.setRunEnd(model.RunRemoved, "the workload has turned placement off")
 		o.makeFree()
 		return
-	case o.d.Void(o.Placement):
+	case o.d.HasVoidOwner(o.Placement):
 		o.endVoidRun(p)
 		return
 	case replaced != nil:
-		o.followReplaced(p, replaced)
+		o.handleReplacedOwner(p, replaced)
 		return
 	case !p.Placed() || p.Process() != o.Owner:
 		o.loseOwner(p)
@@ -134,11 +134,11 @@ func (o *ownership) checkOwner() {
 	o.StoppedBy = time.Time{} // the owner is reachable, so it will report its stop
 	informed := p.Placement.SeenRevision >= o.ListRevision
 	if informed {
-		o.CutOff = state.Holder{}
+		o.CutOff = state.RunHolder{}
 	}
 	reported := slices.Contains(p.Reported, o.Subscription)
 	reason, refuses := p.Placement.Refusals[o.Subscription]
-	unfit, why := o.ownerUnfit(p)
+	unfit, why := o.whyOwnerMustStop(p)
 	o.dropExtraStep()
 	switch {
 	case o.Phase == model.PhaseStopping:
@@ -162,32 +162,32 @@ func (o *ownership) checkOwner() {
 	case needsNewToken(&o.d.State, o.Placement, p, reported):
 		o.replaceToken(p)
 	default:
-		o.followPreparation(p)
+		o.advancePreparation(p)
 		switch {
 		case o.Preparation != nil:
 		case p.Gone():
 			o.handOver(p)
 		case p.Cordon != nil:
 			o.leaveCordoned()
-		case o.Marks != nil:
+		case o.VersionFailures != nil:
 			o.tryNewVersion()
 		}
 		o.updatePhaseFromHeartbeat(informed, reported)
-		o.checkProof(p)
+		o.checkRunHealthy(p)
 	}
 }
 
 // updatePhaseFromHeartbeat switches a subscription between starting and serving, according to its owner's newest
 // heartbeat. If informed is true, the owner knows that it owns the subscription. If reported is true, the owner is
 // running it.
-func (o *ownership) updatePhaseFromHeartbeat(informed, reported bool) {
+func (o *placementUpdate) updatePhaseFromHeartbeat(informed, reported bool) {
 	starting := o.Phase == model.PhaseStarting
 	serving := o.Phase == model.PhaseServing
 	switch {
 	case starting && informed && reported:
-		o.enter(model.PhaseServing)
+		o.enterPhase(model.PhaseServing)
 		if o.Streak > 0 {
-			o.SignAt = o.Since.Add(failures.SignAfter)
+			o.SignAt = o.Since.Add(failures.RecoverySignAfter)
 		}
 		if o.Run.ReadyAt.IsZero() {
 			o.Run.ReadyAt = o.Since
@@ -196,7 +196,7 @@ func (o *ownership) updatePhaseFromHeartbeat(informed, reported bool) {
 	case starting && !o.waitsUntil(o.Since.Add(o.workload.StartWithin), "The start times out."):
 		o.fail("the start took longer than start_within")
 	case serving && !reported:
-		o.enter(model.PhaseStarting)
+		o.enterPhase(model.PhaseStarting)
 	case serving && (o.RestCount > 0 || o.FailedOn != "") &&
 		!o.waitsUntil(o.Since.Add(failureWindow), housekeeping):
 		o.ResetBackoff()
@@ -204,8 +204,8 @@ func (o *ownership) updatePhaseFromHeartbeat(informed, reported bool) {
 }
 
 // ownerUnfit returns why the owner must give up the subscription. The end is "" if the owner may keep it.
-func (o *ownership) ownerUnfit(p *state.Peer) (end model.RunEnd, detail string) {
-	if o.removed() {
+func (o *placementUpdate) whyOwnerMustStop(p *state.Peer) (end model.RunEnd, detail string) {
+	if o.isRemovedMember() {
 		return model.RunRemoved, memberRemoved
 	}
 	offerKnown := !p.Gone() && o.d.Offers.Get(state.Name(o.Group, p.Placement.OfferID)) != nil
@@ -218,7 +218,8 @@ func (o *ownership) ownerUnfit(p *state.Peer) (end model.RunEnd, detail string) 
 	servesByRight := func(by *state.Peer) bool {
 		return by.Placement == nil && peers.Serves(by, o.Subscription) && by.YieldRanks[o.Subscription] == 0
 	}
-	if o.d.Peers.Choosers(o.Group) > 0 && slices.ContainsFunc(runnersOf(&o.d.State, o.Placement), servesByRight) {
+	if o.d.Peers.CountHealthyWatched(o.Group) > 0 &&
+		slices.ContainsFunc(runnersOf(&o.d.State, o.Placement), servesByRight) {
 		return model.RunMoved, "a worker without can_serve serves it"
 	}
 	return "", ""
@@ -230,20 +231,20 @@ const lastWorkerWait = 3 * time.Second
 
 // handOver tells a draining owner to stop a subscription. If the other workers that can serve it have no room, the
 // owner keeps serving it for now.
-func (o *ownership) handOver(owner *state.Peer) {
+func (o *placementUpdate) handOver(owner *state.Peer) {
 	if o.mayAwaitReturn() || !o.wanted || takeover.HeldByClaim(&o.d.State, o.Name()) {
 		o.revoke("", model.RunDrained, "")
 		return
 	}
-	to := o.best(choice.ToRun)
+	to := o.bestWorker(choice.ToRun)
 	switch {
 	case to != nil && (!to.Placement.Prepares || o.mustLeave(owner)):
 		o.revoke(to.ID, model.RunDrained, "")
 	case to != nil && o.PrepareAfter.IsZero():
 		o.moveTo(to, "")
-	case to != nil: // it waits after a failed preparation
+	case to != nil: // the move waits after a failed preparation
 	// With no successor in sight, the last worker must still stop before its supervisor's SIGKILL.
-	case o.d.AnyOffer(o.Group, o.Subscription) && o.d.Peers.Places(o.Group) > 0,
+	case o.d.AnyOffer(o.Group, o.Subscription) && o.d.Peers.TotalCapacity(o.Group) > 0,
 		o.waitsUntil(owner.Since.Add(lastWorkerWait), "Its draining owner stops it without a successor."):
 		o.Waiting = true
 	default:
@@ -251,9 +252,9 @@ func (o *ownership) handOver(owner *state.Peer) {
 	}
 }
 
-func (o *ownership) enter(phase model.Phase) {
+func (o *placementUpdate) enterPhase(phase model.Phase) {
 	if o.Owned() {
-		o.Run = o.CurrentRun().RunState // it may depend on Since
+		o.Run = o.CurrentRun().RunState // copy it first, because CurrentRun may derive times from Since
 	}
 	if o.Phase == model.PhaseStarting {
 		o.StartEndedAt = o.d.Now.UTC()
@@ -264,8 +265,8 @@ func (o *ownership) enter(phase model.Phase) {
 }
 
 // grant makes a worker the subscription's owner, with a fencing token above all earlier ones.
-func (o *ownership) grant(to *state.Peer) {
-	o.enter(model.PhaseStarting)
+func (o *placementUpdate) grant(to *state.Peer) {
+	o.enterPhase(model.PhaseStarting)
 	o.Owner = to.Process()
 	o.Run = state.RunState{Version: to.Version(), StartedAt: to.UnlabelledStart(), GrantedAt: o.Since}
 	o.Last = to.ID
@@ -283,18 +284,18 @@ func (o *ownership) grant(to *state.Peer) {
 }
 
 // revoke orders the owner to stop the subscription. next is the id of the chosen successor, or "".
-func (o *ownership) revoke(next string, end model.RunEnd, detail string) {
-	o.noteEnd(end, detail)
-	o.enter(model.PhaseStopping)
+func (o *placementUpdate) revoke(next string, end model.RunEnd, detail string) {
+	o.setRunEnd(end, detail)
+	o.enterPhase(model.PhaseStopping)
 	o.ListRevision = o.d.Number
 	o.setNext(next)
-	o.Patient = o.mayBePatient(end)
+	o.Patient = o.canWaitForStep(end)
 }
 
 // makeFree removes the subscription's owner. The owner has stopped, or the rules no longer wait for it.
-func (o *ownership) makeFree() {
-	o.excuseStop()
-	o.enter(model.PhaseFree)
+func (o *placementUpdate) makeFree() {
+	o.excludeStopFromDowntime()
+	o.enterPhase(model.PhaseFree)
 	o.closeRun()
 	o.Owner = state.Process{}
 	o.Patient = false

@@ -15,7 +15,8 @@ func (r Rules) Place(d *state.Draft) {
 	defer e.events.emit(d, 0)
 	defer e.failures.emit(d)
 	d.QueueDrains()
-	if !r.reconcileFleets(d) || !e.reconcile() || !wakeAfterRecoveries(d) || !acquitAfterTrials(d) || !e.reconcile() {
+	if !r.reconcileFleets(d) || !e.reconcile() || !retryAfterRecoveries(d) || !clearSuspectsAfterTrials(d) ||
+		!e.reconcile() {
 		return
 	}
 	// Workers often share a can_serve list. If no waiting subscription matches a list, remember that here, and skip the
@@ -36,13 +37,13 @@ func (r Rules) Place(d *state.Draft) {
 	// move.
 	crowded := map[string]bool{}
 	for group := range d.DirtyBalance() {
-		followRollout(d, group)
-		followProbe(d, group)
+		endRolloutIfOver(d, group)
+		releaseProbe(d, group)
 		updateRolloutAlarm(d, group)
 		if !makeRoom(d, group, crowded) {
 			balance(d, group, immovable)
 		}
-		if e.spent() || !e.reconcile() {
+		if e.budgetExhausted() || !e.reconcile() {
 			return
 		}
 	}
@@ -87,7 +88,7 @@ func fillWorker(d *state.Draft, p *state.Peer, unneeded map[string]bool, reconci
 		// Skip the subscriptions that p cannot get. Evaluating them again and again would starve the other placement
 		// work.
 		reserved := x.AwaitsReturn && x.Last != p.ID
-		admitted := !reserved && choose(d, x, purposeOfWaiting(d, x)).Allows(p)
+		admitted := !reserved && newChoice(d, x, purposeOfWaiting(d, x)).Allows(p)
 		if !admitted || (!x.Owned() && runsElsewhere(&d.State, x, p)) {
 			continue
 		}
@@ -103,7 +104,7 @@ func fillWorker(d *state.Draft, p *state.Peer, unneeded map[string]bool, reconci
 // purposeOfWaiting returns why a waiting subscription needs a worker.
 func purposeOfWaiting(d *state.Draft, x *state.Placement) choice.Purpose {
 	switch owner := d.Peers.Get(state.Name(x.Group, x.Owner.ID)); {
-	case owner.Open():
+	case owner.IsAvailable():
 		return choice.ToTry
 	case owner.Cordoned() && !owner.Gone():
 		return choice.ToMove
@@ -134,9 +135,9 @@ func (r Rules) Successors(d *state.Draft, p *state.Peer) (moves []Handover) {
 	leaving.Stuck = &state.Stuck{} // so that no subscription is given back to it
 	d.PutPeer(&leaving)
 	for _, x := range d.Placements.OwnedBy(p.Group, p.ID) {
-		o := ownership{Placement: new(*x), d: d}
+		o := placementUpdate{Placement: new(*x), d: d}
 		if x.Next == "" && x.Phase != model.PhaseStopping {
-			if to := choose(d, x, choice.ToRun).Best(); to != nil {
+			if to := newChoice(d, x, choice.ToRun).Best(); to != nil {
 				o.revoke(to.ID, model.RunDrained, "")
 				d.PutPlacement(o.Name(), o.Placement)
 			}

@@ -25,7 +25,7 @@ import (
 //	the successor refuses it, crashes or exceeds start_within  fails, and the next move waits
 
 // moveTo begins a planned move. cause is "" for a drain.
-func (o *ownership) moveTo(to *state.Peer, cause string) {
+func (o *placementUpdate) moveTo(to *state.Peer, cause string) {
 	// A run that has yet to prove healthy is not worth keeping alive while its successor loads.
 	if !to.Placement.Prepares || o.Phase != model.PhaseServing || o.Streak > 0 {
 		o.revokeFor(to.ID, cause)
@@ -38,7 +38,7 @@ func (o *ownership) moveTo(to *state.Peer, cause string) {
 	}
 }
 
-func (o *ownership) revokeFor(next, cause string) {
+func (o *placementUpdate) revokeFor(next, cause string) {
 	end := model.RunMoved
 	if cause == "" {
 		end = model.RunDrained
@@ -47,12 +47,12 @@ func (o *ownership) revokeFor(next, cause string) {
 }
 
 // checkPreparer ends a preparation whose worker can no longer take the subscription.
-func (o *ownership) checkPreparer() {
+func (o *placementUpdate) checkPreparer() {
 	if !o.waitsUntil(o.PrepareAfter, "The wait after a failed preparation ends.") {
 		o.PrepareAfter = time.Time{}
 	}
 	if o.Preparation == nil {
-		if o.Phase == model.PhaseServing { // an older leader has dropped the preparation
+		if o.Phase == model.PhaseServing { // an older release has dropped the preparation, but has left Next set
 			o.Next = ""
 		}
 		return
@@ -70,7 +70,7 @@ func (o *ownership) checkPreparer() {
 	}
 }
 
-func (o *ownership) cancelPreparation() {
+func (o *placementUpdate) cancelPreparation() {
 	if o.Preparation != nil {
 		o.Preparation = nil
 		o.Next = ""
@@ -78,7 +78,7 @@ func (o *ownership) cancelPreparation() {
 }
 
 // followPreparation tells the owner to stop once its successor has prepared, or waiting no longer helps.
-func (o *ownership) followPreparation(owner *state.Peer) {
+func (o *placementUpdate) advancePreparation(owner *state.Peer) {
 	if o.Preparation == nil {
 		return
 	}
@@ -95,7 +95,7 @@ func (o *ownership) followPreparation(owner *state.Peer) {
 }
 
 // mustLeave reports whether an owner has used half of its drain window. The packages stop by themselves then.
-func (o *ownership) mustLeave(owner *state.Peer) bool {
+func (o *placementUpdate) mustLeave(owner *state.Peer) bool {
 	if owner.Status != model.StatusDraining {
 		return owner.Gone()
 	}
@@ -106,7 +106,7 @@ func (o *ownership) mustLeave(owner *state.Peer) bool {
 
 // failPreparation records a bad run against the successor and its version. It begins no streak, because the owner
 // serves on.
-func (o *ownership) failPreparation(end model.RunEnd, reason string) {
+func (o *placementUpdate) failPreparation(end model.RunEnd, reason string) {
 	failed := o.Preparation
 	o.cancelPreparation()
 	now := o.d.Now.UTC()
@@ -115,18 +115,18 @@ func (o *ownership) failPreparation(end model.RunEnd, reason string) {
 		Preparation: true,
 		RunState: state.RunState{
 			Version: failed.Version, GrantedAt: failed.Since, End: end,
-			Detail: model.ClipDetail("while preparing: " + reason),
+			Detail: model.TruncateDetail("while preparing: " + reason),
 		},
 	}
 	o.d.EndRun(&run)
-	o.noteSetback(&run, o.NextReason)
-	if o.Streak > 0 { // a streak must stay the last of the bad runs
+	o.recordSetback(&run, o.NextReason)
+	if o.Streak > 0 { // the streak's runs must remain the last elements of BadRuns
 		return
 	}
-	o.PrepareAfter = now.Add(o.Standing().RetryWait(len(o.Standing().Attempts()), 0))
+	o.PrepareAfter = now.Add(o.FailureStatus().RetryWait(len(o.FailureStatus().FailedAttempts()), 0))
 	o.Add(failures.BadRun{
 		Process: failed.By, At: now, Version: failed.Version, StartedAt: failed.StartedAt, Token: failed.Revision,
 		Failed: end == model.RunFailed, Preparing: true,
 	})
-	o.judgeVersion(o.NewConfig && now.Sub(o.Run.ReadyAt) < failures.MinProof)
+	o.judgeVersion(o.NewConfig && now.Sub(o.Run.ReadyAt) < failures.MinHealthyRun)
 }

@@ -27,7 +27,7 @@ func hasEffect(d *state.Draft, m model.Remedy, until time.Time, x *state.Placeme
 	case model.RemedyRetry:
 		return x.Pause == nil && (x.Resting || !x.NotBefore.IsZero())
 	case model.RemedyRestart:
-		return x.Running() || x.AtWork()
+		return x.Running() || x.IsWorking()
 	case model.RemedyRun:
 		return x.Pause == nil && d.StepOf(x, d.Now) != nil
 	case model.RemedyUnpin:
@@ -56,8 +56,8 @@ func (r Rules) ApplyRemedy(d *state.Draft, group string, names []string, m model
 		if old == nil || !hasEffect(d, m, until, old) {
 			continue
 		}
-		o := ownership{Placement: new(*old), r: r, d: d}
-		o.remedy(m, until)
+		o := placementUpdate{Placement: new(*old), r: r, d: d}
+		o.applyRemedy(m, until)
 		d.PutPlacement(o.Name(), o.Placement)
 		changed = append(changed, name)
 		if m.Kind == model.RemedyPause {
@@ -79,7 +79,7 @@ func (r Rules) ApplyRemedy(d *state.Draft, group string, names []string, m model
 	return changed, rest
 }
 
-func (o *ownership) remedy(m model.Remedy, until time.Time) {
+func (o *placementUpdate) applyRemedy(m model.Remedy, until time.Time) {
 	switch m.Kind {
 	case model.RemedyPause:
 		o.pause(m.Reason, until)
@@ -96,7 +96,7 @@ func (o *ownership) remedy(m model.Remedy, until time.Time) {
 		o.restart()
 	case model.RemedyRun:
 		o.ExtraStep = o.d.Number
-		o.remedy(model.Remedy{Kind: model.RemedyRetry}, until)
+		o.applyRemedy(model.Remedy{Kind: model.RemedyRetry}, until)
 	case model.RemedyUnpin:
 		o.PinnedTo = ""
 	case model.RemedyForce:
@@ -104,17 +104,17 @@ func (o *ownership) remedy(m model.Remedy, until time.Time) {
 	}
 }
 
-func (o *ownership) pause(reason string, until time.Time) {
+func (o *placementUpdate) pause(reason string, until time.Time) {
 	since := o.d.Now.UTC()
 	if o.Pause != nil {
 		since = o.Pause.Since
 	}
 	o.Pause = &state.Pause{Reason: reason, Since: since, Until: until}
 	o.ExtraStep = 0
-	o.overtakeMove(model.RunPaused, reason)
+	o.overrideMoveReason(model.RunPaused, reason)
 }
 
-func (o *ownership) endPause() {
+func (o *placementUpdate) endPause() {
 	if o.Pause == nil {
 		return
 	}
@@ -124,29 +124,29 @@ func (o *ownership) endPause() {
 }
 
 // forgetBadRuns forgets a subscription's bad runs, and ends its waits.
-func (o *ownership) forgetBadRuns() {
+func (o *placementUpdate) forgetBadRuns() {
 	o.Reset()
 	o.endBackoff()
 	o.AwaitsReturn = false
 }
 
 // restart chooses the successor before the stop. Afterwards the owner would have the lowest load, and win again.
-func (o *ownership) restart() {
+func (o *placementUpdate) restart() {
 	next := ""
-	if to := o.best(choice.ToMove); to != nil {
+	if to := o.bestWorker(choice.ToMove); to != nil {
 		next = to.ID
 	}
-	if step := o.d.Checkpoints.Get(o.Name()).Step(); step.Oversleeps(o.d.Now) {
+	if step := o.d.Checkpoints.Get(o.Name()).Step(); step.IsDueImplausiblyLate(o.d.Now) {
 		o.OversleptToken = o.Token
 	}
 	by := "by " + cmp.Or(o.d.Actor, "an operator")
-	o.overtakeMove(model.RunRestarted, by)
+	o.overrideMoveReason(model.RunRestarted, by)
 	o.revoke(next, model.RunRestarted, by)
 }
 
 // forceHandover frees a subscription whose owner does not stop. Only the fencing token then protects the data from that
 // owner.
-func (o *ownership) forceHandover() {
+func (o *placementUpdate) forceHandover() {
 	earlier := o.Abandoned[max(0, len(o.Abandoned)-maxAbandoned+1):]
 	o.Abandoned = append(slices.Clone(earlier), o.Owner)
 	if !o.Run.End.Bad() {

@@ -23,7 +23,7 @@ import (
 // needsNewToken reports whether a subscription's fencing token must be replaced. Only tokens from before the last
 // failover are affected. They are replaced if the subscription has not started yet.
 func needsNewToken(s *state.State, x *state.Placement, p *state.Peer, reported bool) bool {
-	if x.Phase == model.PhaseStopping || !s.Terms.Inherited(x.Token) {
+	if x.Phase == model.PhaseStopping || !s.Terms.IsFromEarlierTerm(x.Token) {
 		return false
 	}
 	// The worker has not learned of its ownership yet, so its start is still to come. A SeenRevision of 0 means that
@@ -38,25 +38,25 @@ func needsNewToken(s *state.State, x *state.Placement, p *state.Peer, reported b
 
 // replaceToken gives the owner a new fencing token for the subscription. If the owner is leaving, or another peer runs
 // the subscription too, the owner is ordered to stop instead.
-func (o *ownership) replaceToken(owner *state.Peer) {
+func (o *placementUpdate) replaceToken(owner *state.Peer) {
 	const cause = "it needs a new fencing token after a change of leader"
 	if owner.Gone() || runsElsewhere(&o.d.State, o.Placement, owner) {
 		o.revoke("", model.RunRestarted, cause)
 		return
 	}
-	o.noteEnd(model.RunRestarted, cause)
+	o.setRunEnd(model.RunRestarted, cause)
 	o.closeRun()
-	o.grant(o.noteChoice(owner, state.ForRestart))
+	o.grant(o.recordChoice(owner, state.ForRestart))
 }
 
 // revealedRestore reports whether a heartbeat proves that the store was restored from a backup. It does if the worker
 // has seen a revision that this store never issued. Once the group has dealt with that restore, the result is false.
-func revealedRestore(s *state.State, hb *model.Heartbeat) (gap state.Gap, revealed bool) {
+func revealedRestore(s *state.State, hb *model.Heartbeat) (gap state.SkippedRange, revealed bool) {
 	gap, lost := s.Terms.GapOf(uint64(hb.Follows))
 	if !lost || hb.CanServe == nil {
 		return gap, false
 	}
-	return gap, s.Fleets.Get(hb.Group) != nil && s.VoidUpTo(hb.Group) < gap.LastSkipped
+	return gap, s.Fleets.Get(hb.Group) != nil && s.LastVoidToken(hb.Group) < gap.LastSkipped
 }
 
 // RevealsRestore reports whether a heartbeat proves a restore that its group has not dealt with yet.
@@ -67,11 +67,11 @@ func RevealsRestore(s *state.State, hb *model.Heartbeat) bool {
 
 // voidFor is State.VoidUpTo, including a restore that this worker is the first to reveal. Its saves come before the
 // heartbeat that does so. If the users' own data has gone back too, they would skip work.
-func voidFor(s *state.State, who model.Saver) uint64 {
+func lastVoidTokenFor(s *state.State, who model.Saver) uint64 {
 	if gap, lost := s.Terms.GapOf(uint64(max(who.Follows, 0))); lost {
-		return max(s.VoidUpTo(who.Group), gap.LastSkipped)
+		return max(s.LastVoidToken(who.Group), gap.LastSkipped)
 	}
-	return s.VoidUpTo(who.Group)
+	return s.LastVoidToken(who.Group)
 }
 
 // DetectRestore checks whether a heartbeat reveals a restore. If so, it voids the group's tokens from before the gap.
@@ -89,7 +89,7 @@ func (r Rules) DetectRestore(d *state.Draft, hb *model.Heartbeat) {
 
 // endVoidRun frees a subscription whose owner is from a backup, as soon as a heartbeat says more. Until then it keeps
 // its pin, even if no worker offers it. p is the current record under the owner's id, or nil.
-func (o *ownership) endVoidRun(p *state.Peer) {
+func (o *placementUpdate) endVoidRun(p *state.Peer) {
 	if o.StoppedBy.IsZero() {
 		o.revoke(o.PinnedTo, model.RunRestarted, "the store was restored")
 		o.StoppedBy = o.d.Now.Add(o.r.silenceBeforeStop(o.d, o.Group)).UTC()
@@ -102,7 +102,7 @@ func (o *ownership) endVoidRun(p *state.Peer) {
 
 // outlastsRestore reports whether a record must stay, because unreported subscriptions still wait after a restore. Its
 // token shows that this one need not wait. Otherwise, replacing all workers would stop it until that wait ends.
-func (o *ownership) outlastsRestore() bool {
+func (o *placementUpdate) neededAfterRestore() bool {
 	waitEnds := o.d.Terms.BeganAt().Add(o.r.silenceBeforeStop(o.d, o.Group))
 	return o.d.Terms.FollowsRestore() && o.waitsUntil(waitEnds, housekeeping)
 }

@@ -32,7 +32,7 @@ const (
 )
 
 // followWorker applies a worker's change to the group's rollout. It must see the Fleet from before that change.
-func followWorker(d *state.Draft, c state.FleetChange) {
+func applyFleetChangeToRollout(d *state.Draft, c state.FleetChange) {
 	if next := rolloutBegunBy(d, c); next != nil {
 		beginRollout(d, next)
 		return
@@ -43,17 +43,17 @@ func followWorker(d *state.Draft, c state.FleetChange) {
 	}
 	r := *old
 	switch {
-	case c.Drained() && r.Has(c.Before):
+	case c.Drained() && r.OnNewVersion(c.Before):
 		r.UndoneAt = d.Now.UTC()
 		r.LostAt = time.Time{}
 	case c.Drained():
 		r.UndoneAt = time.Time{}
-	case c.Lost() && r.Has(c.Before) && r.UndoneAt.IsZero(): // in an undo, no restart will come
+	case c.Lost() && r.OnNewVersion(c.Before) && r.UndoneAt.IsZero():
 		r.LostAt = d.Now.UTC()
-	case c.Arrived() && r.Has(c.After):
+	case c.BecameAvailable() && r.OnNewVersion(c.After):
 		r.UndoneAt = time.Time{}
 		r.LostAt = time.Time{}
-	case c.Arrived(), c.Joined() && r.Has(c.After): // an undo has begun, or the restart has come
+	case c.BecameAvailable(), c.Joined() && r.OnNewVersion(c.After):
 		r.LostAt = time.Time{}
 	}
 	if r.UndoneAt != old.UndoneAt || r.LostAt != old.LostAt {
@@ -113,7 +113,7 @@ func lastWorker(d *state.Draft, c state.FleetChange) (last *state.Peer) {
 
 // unlabelledSince returns the start of the new processes, if a change begins a rollout in a group without labels.
 func unlabelledSince(d *state.Draft, c state.FleetChange) (since time.Time) {
-	if !c.Arrived() && !c.Drained() || c.After.Version() != "" || d.Rollouts.Current(c.Group) != nil {
+	if !c.BecameAvailable() && !c.Drained() || c.After.Version() != "" || d.Rollouts.Current(c.Group) != nil {
 		return since
 	}
 	var f state.Fleet
@@ -122,9 +122,9 @@ func unlabelledSince(d *state.Draft, c state.FleetChange) (since time.Time) {
 	} else if last := lastWorker(d, c); last != nil && last.Drain != nil {
 		f.DrainedAt = last.Drain.ReceivedAt
 	}
-	recent := func(at time.Time) bool { return d.Now.Sub(at) <= choice.BetweenSteps }
+	recent := func(at time.Time) bool { return d.Now.Sub(at) <= choice.MaxRolloutPause }
 	switch {
-	case c.Arrived() && recent(f.DrainedAt):
+	case c.BecameAvailable() && recent(f.DrainedAt):
 		return c.After.StartedAt
 	case c.Drained() && recent(f.JoinedAt) && c.Before.StartedAt.Before(f.JoinsSince):
 		return f.JoinsSince
@@ -161,16 +161,16 @@ func endRollout(d *state.Draft, current *state.Rollout, end state.RolloutEnd) {
 	endRolloutAlarm(d, current.Group, "ended")
 	r := *d.Rollouts.Current(current.Group)
 	r.End = end
-	if d.Placements.AnyMarks(current, failures.Failing) {
+	if d.Placements.AnyVersionFailures(current, failures.Failing) {
 		r.End = state.RolloutFailing
 	}
 	r.EndedAt = d.Now.UTC()
 	d.PutRollout(&r)
-	enqueueMarked(d, &r, time.Time{})
+	enqueueFailedOnNewVersion(d, &r, time.Time{})
 }
 
 // followRollout ends a group's rollout when it is over.
-func followRollout(d *state.Draft, group string) {
+func endRolloutIfOver(d *state.Draft, group string) {
 	r := d.Rollouts.Current(group)
 	if r == nil {
 		return
@@ -182,17 +182,17 @@ func followRollout(d *state.Draft, group string) {
 		return !d.Now.Before(at)
 	}
 	switch f := d.Fleets.Get(group); {
-	case !d.Peers.AnyNew(r):
+	case !d.Peers.AnyOnNewVersion(r):
 		// The new version's workers may only be restarting.
 		if passed(r.LostAt.Add(restartWithin)) {
 			endRollout(d, r, state.RolloutAbandoned)
 		}
-	case !d.Peers.AnyOld(r):
-		if allWorkOnNew(d, r, passed) && !d.Placements.AnyMarks(r, failures.Pausing) {
+	case !d.Peers.AnyOnOldVersion(r):
+		if allWorkOnNew(d, r, passed) && !d.Placements.AnyVersionFailures(r, failures.Pausing) {
 			endRollout(d, r, state.RolloutComplete)
 		}
-	case r.Unlabelled() && f != nil && !d.Placements.AnyMarks(r, failures.Marked): // as when one node was drained
-		if passed(model.Later(f.JoinedAt, f.DrainedAt).Add(choice.BetweenSteps)) {
+	case r.Unlabelled() && f != nil && !d.Placements.AnyVersionFailures(r, failures.Marked):
+		if passed(model.Later(f.JoinedAt, f.DrainedAt).Add(choice.MaxRolloutPause)) {
 			endRollout(d, r, state.RolloutComplete)
 		}
 	}
@@ -203,7 +203,7 @@ func followRollout(d *state.Draft, group string) {
 func allWorkOnNew(d *state.Draft, r *state.Rollout, passed func(time.Time) bool) bool {
 	from := d.RolloutCursor(r.Group)
 	for name, x := range d.Placements.From(from, r.Group) {
-		onNew := x.AtWork() && r.Includes(x.Run.Version, x.Run.StartedAt) && x.Marks == nil
+		onNew := x.IsWorking() && r.Includes(x.Run.Version, x.Run.StartedAt) && x.VersionFailures == nil
 		needed := d.AnyOffer(x.Group, x.Subscription) && !IsExcused(&d.State, x, r)
 		if needed && (!onNew || !passed(WorkedAt(&d.State, x))) {
 			d.SetRolloutCursor(r.Group, name)
@@ -218,7 +218,7 @@ func WorkedAt(s *state.State, x *state.Placement) time.Time {
 	readyAt := x.CurrentRun().ReadyAt
 	// A periodic step has proved nothing until it has run on the new version.
 	if !awaitsStep(x, s.Checkpoints.Get(x.Name())) {
-		return readyAt.Add(failures.MinProof)
+		return readyAt.Add(failures.MinHealthyRun)
 	}
 	if step := s.StepOfRun(x); step != nil && step.Failed > 0 { // its retries may still fail the run
 		return step.ErrorAt.Add(stepWithin)
@@ -237,7 +237,7 @@ func awaitsStep(x *state.Placement, c *state.Checkpoint) bool {
 // IsExcused reports whether a version need not run a subscription to be complete. r is the newest rollout, or nil.
 func IsExcused(s *state.State, x *state.Placement, r *state.Rollout) bool {
 	switch {
-	case x.Pause != nil, x.NewConfig, x.ExemptIn(r.ForJudgement()): // members come and go during a rollout too
+	case x.Pause != nil, x.NewConfig, x.ExemptIn(r.ForFailureRules()): // members come and go during a rollout too
 		return true
 	case x.Owned():
 		return false
@@ -248,7 +248,7 @@ func IsExcused(s *state.State, x *state.Placement, r *state.Rollout) bool {
 }
 
 // countMove adds a grant to the figures of the group's rollout.
-func (o *ownership) countMove() {
+func (o *placementUpdate) countMove() {
 	if old := o.d.Rollouts.Current(o.Group); old != nil && o.Token != 0 {
 		r := *old
 		r.Moves++
@@ -257,9 +257,9 @@ func (o *ownership) countMove() {
 }
 
 // countGap adds the time before a run's start to the figures of the group's rollout. No rule reads those.
-func (o *ownership) countGap() {
+func (o *placementUpdate) countGap() {
 	old := o.d.Rollouts.Current(o.Group)
-	if old == nil || o.ExemptIn(old.ForJudgement()) {
+	if old == nil || o.ExemptIn(old.ForFailureRules()) {
 		return
 	}
 	for run := range o.d.Runs.Newest(o.Group, o.Subscription) {
@@ -270,7 +270,7 @@ func (o *ownership) countGap() {
 			return
 		}
 		gap := o.d.Now.Sub(run.EndedAt)
-		o.d.NoteGap(old, state.WorkGap{Subscription: o.Subscription, Length: gap})
+		o.d.RecordGap(old, state.WorkGap{Subscription: o.Subscription, Length: gap})
 		if gap > old.LongestGap {
 			r := *old
 			r.LongestGap = gap

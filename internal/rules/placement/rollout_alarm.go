@@ -12,7 +12,7 @@ import (
 func updateRolloutAlarm(d *state.Draft, group string) {
 	old := d.Rollouts.Current(group)
 	switch {
-	case !d.Placements.AnyMarks(old, failures.Failing):
+	case !d.Placements.AnyVersionFailures(old, failures.Failing):
 		endRolloutAlarm(d, group, "cleared")
 	case old.FailingSince.IsZero():
 		r := *old
@@ -30,6 +30,6 @@ func endRolloutAlarm(d *state.Draft, group, reason string) {
 		r.FailingSince = time.Time{}
 		d.PutRollout(&r)
 		d.Emit(model.EventRolloutFailingEnded, model.EventData{Group: group, Version: r.Version, Reason: reason})
-		enqueueMarked(d, &r, time.Time{}) // their tries have waited because of the verdict
+		enqueueFailedOnNewVersion(d, &r, time.Time{})
 	}
 }

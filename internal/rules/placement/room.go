@@ -15,7 +15,7 @@ import (
 
 // makeRoom makes one such move, and reports whether it did. crowded remembers the full workers that it has tried.
 func makeRoom(d *state.Draft, group string, crowded map[string]bool) bool {
-	if d.Peers.Places(group) <= d.Placements.Owned(group) {
+	if d.Peers.TotalCapacity(group) <= d.Placements.Owned(group) {
 		return false
 	}
 	var needy []*state.Placement
@@ -45,7 +45,7 @@ func makeRoom(d *state.Draft, group string, crowded map[string]bool) bool {
 // firstSuited returns the first subscription in needy that the full worker could take if it had room, or nil.
 func firstSuited(d *state.Draft, needy []*state.Placement, full *state.Peer) *state.Placement {
 	for _, x := range needy {
-		if choose(d, x, choice.ToSwap).AllowsIfRoom(full) && len(runnersOf(&d.State, x)) == 0 {
+		if newChoice(d, x, choice.ToSwap).AllowsIfRoom(full) && len(runnersOf(&d.State, x)) == 0 {
 			return x
 		}
 	}
@@ -62,10 +62,10 @@ func needRoom(d *state.Draft, group string) (needy []*state.Placement) {
 		}
 	}
 	for x := range d.Placements.BackingOff(group) {
-		if x.Owned() || x.Resting || x.Pause != nil || !x.Failing() || x.Marks == nil {
+		if x.Owned() || x.Resting || x.Pause != nil || !x.Failing() || x.VersionFailures == nil {
 			continue
 		}
-		if choose(d, x, choice.ToSwap).Best() == nil {
+		if newChoice(d, x, choice.ToSwap).Best() == nil {
 			needy = append(needy, x)
 		}
 	}
@@ -83,8 +83,8 @@ func displace(d *state.Draft, full *state.Peer) bool {
 			continue
 		}
 		if to := bestInGroup(d, x, choice.ToMakeRoom); to != nil {
-			o := ownership{Placement: new(*x), d: d}
-			o.noteChoice(to, state.ForRoom)
+			o := placementUpdate{Placement: new(*x), d: d}
+			o.recordChoice(to, state.ForRoom)
 			o.revoke(to.ID, model.RunMoved, "it makes room for a subscription that can run nowhere else")
 			d.PutPlacement(o.Name(), o.Placement)
 			return true
@@ -96,9 +96,9 @@ func displace(d *state.Draft, full *state.Peer) bool {
 // reserve makes a worker the next owner of a free subscription, and ends the subscription's backoff. The grant follows
 // once the worker has stopped another subscription and has room.
 func reserve(d *state.Draft, x *state.Placement, to *state.Peer) {
-	o := ownership{Placement: new(*x), d: d}
+	o := placementUpdate{Placement: new(*x), d: d}
 	o.endBackoff()
-	o.noteChoice(to, state.ForSwap)
+	o.recordChoice(to, state.ForSwap)
 	o.setNext(to.ID)
 	d.PutPlacement(o.Name(), o.Placement)
 }

@@ -15,25 +15,26 @@ import (
 // late. Any other run enters the history when its owner has stopped.
 
 // noteEnd records why the current run ends. The first cause is kept.
-func (o *ownership) noteEnd(end model.RunEnd, detail string) {
+func (o *placementUpdate) setRunEnd(end model.RunEnd, detail string) {
 	if o.Run.End == "" {
 		o.Run.End = end
-		o.Run.Detail = model.ClipDetail(detail)
+		o.Run.Detail = model.TruncateDetail(detail)
 	}
 }
 
-func (o *ownership) addDetail(more string) {
-	o.Run.Detail = model.ClipDetail(strings.TrimPrefix(o.Run.Detail+"; "+more, "; "))
+func (o *placementUpdate) addDetail(more string) {
+	o.Run.Detail = model.TruncateDetail(strings.TrimPrefix(o.Run.Detail+"; "+more, "; "))
 }
 
 // recordRun adds the current run to the history.
-func (o *ownership) recordRun(endedAt time.Time) state.Run {
+func (o *placementUpdate) recordRun(endedAt time.Time) state.Run {
 	run := o.CurrentRun()
 	run.EndedAt = model.Later(endedAt.UTC(), model.Later(run.GrantedAt, run.ReadyAt))
-	if run.End == "" { // version e4b7771 told the owner to stop, and kept no cause
+	if run.End == "" { // release e4b7771 told the owner to stop, and recorded no cause
 		run.End = model.RunMoved
 	}
-	if run.Token >= o.ConfigRevision && !run.ReadyAt.IsZero() && run.EndedAt.Sub(run.ReadyAt) >= failures.MinProof {
+	if run.Token >= o.ConfigRevision && !run.ReadyAt.IsZero() &&
+		run.EndedAt.Sub(run.ReadyAt) >= failures.MinHealthyRun {
 		o.NewConfig = false
 	}
 	o.d.EndRun(&run)
@@ -41,7 +42,7 @@ func (o *ownership) recordRun(endedAt time.Time) state.Run {
 }
 
 // closeRun ends the current run, after its owner has stopped or the rules have given up waiting for it.
-func (o *ownership) closeRun() {
+func (o *placementUpdate) closeRun() {
 	if step := o.d.StepOfRun(o.Placement); step != nil && step.CutBy != "" {
 		o.addDetail("its step was cut by " + step.CutBy)
 	}
@@ -57,7 +58,7 @@ func (o *ownership) closeRun() {
 }
 
 // correctCrash changes a crash in the history to cut_off, because its process is back.
-func (o *ownership) correctCrash(token uint64) {
+func (o *placementUpdate) correctCrash(token uint64) {
 	if run, found := o.d.Runs.Find(o.Group, o.Subscription, token); found {
 		run.End = model.RunCutOff
 		o.d.EndRun(&run)
@@ -79,7 +80,7 @@ func ForgetRuns(d *state.Draft) {
 	}
 	for name := range state.WhileRoom(d, d.DirtyRuns()) {
 		if r := d.Runs.Get(name); r != nil && d.Runs.Superseded(r) {
-			d.ForgetRuns(state.Cut{Record: name, Whole: true})
+			d.ForgetRuns(state.Trim{Record: name, Whole: true})
 		}
 	}
 }
@@ -91,9 +92,9 @@ const (
 	reportEvery  = time.Minute
 )
 
-func (o *ownership) reportBadRuns(ended []state.Run, badRuns *failureBatch) {
+func (o *placementUpdate) reportBadRuns(ended []state.Run, badRuns *failureBatch) {
 	for i := range ended {
-		due := len(o.Standing().Attempts()) <= reportedRuns || o.d.Now.Sub(o.ReportedAt) >= reportEvery
+		due := len(o.FailureStatus().FailedAttempts()) <= reportedRuns || o.d.Now.Sub(o.ReportedAt) >= reportEvery
 		if ended[i].End.Bad() && due {
 			o.ReportedAt = o.d.Now.UTC()
 			badRuns.add(o.d, &ended[i])

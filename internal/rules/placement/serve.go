@@ -24,7 +24,7 @@ func (r Rules) ServiceLimit(s *state.State, group string) int {
 // worker's offer has changed, if the heartbeat acknowledges an order to start or stop a subscription, or if it ends a
 // streak.
 func (r Rules) OfferUnchanged(s *state.State, now time.Time, p *state.Peer, hb *model.Heartbeat) bool {
-	w := r.peers().WorkerOf(hb)
+	w := r.peers().PlacedWorkerFrom(hb)
 	if w == nil || !w.SameOffer(p.Placement) {
 		return w == p.Placement
 	}
@@ -32,7 +32,7 @@ func (r Rules) OfferUnchanged(s *state.State, now time.Time, p *state.Peer, hb *
 		!slices.Equal(w.Unproved, p.Placement.Unproved) {
 		return false
 	}
-	if RevealsRestore(s, hb) || provesRun(s, now, hb) {
+	if RevealsRestore(s, hb) || provesRunHealthy(s, now, hb) {
 		return false
 	}
 	return (p.Gone() || s.Offers.Get(state.Name(p.Group, w.OfferID)) != nil) &&
@@ -83,7 +83,7 @@ func (r Rules) ServeList(s *state.State, now time.Time, who model.PeerKey, incar
 		return list
 	}
 	unowned := state.Set(p.Reported)
-	void := s.VoidUpTo(p.Group)
+	void := s.LastVoidToken(p.Group)
 	for _, x := range s.Placements.OwnedBy(p.Group, p.ID) {
 		if x.Owner != p.Process() || x.Token <= void {
 			continue
@@ -98,7 +98,7 @@ func (r Rules) ServeList(s *state.State, now time.Time, who model.PeerKey, incar
 		switch {
 		case x.Phase == model.PhaseStopping:
 			list.Stops = append(list.Stops, r.stopOf(s, x))
-		case x.Phase == model.PhaseServing && reported: // without its config, so that answers at rest do not grow
+		case x.Phase == model.PhaseServing && reported:
 			list.Grants = append(list.Grants, g)
 		case !configOutdated(s, x):
 			g.Config = configOf(s, x)
@@ -118,7 +118,7 @@ func (r Rules) ServeList(s *state.State, now time.Time, who model.PeerKey, incar
 func (r Rules) stopOf(s *state.State, x *state.Placement) model.Stop {
 	stop := model.Stop{Subscription: x.Subscription, Token: x.Token, Reason: cmp.Or(x.Run.End, model.RunMoved)}
 	stop.Last = stop.Reason == model.RunDrained && x.Next == "" && !s.AnyOffer(x.Group, x.Subscription)
-	stop.Patience = r.patienceWith(s, x)
+	stop.Patience = r.stepWaitFor(s, x)
 	return stop
 }
 
@@ -137,5 +137,5 @@ func willAdopt(s *state.State, now time.Time, p *state.Peer, sub string) bool {
 	if x == nil {
 		return s.Offered(p.Group, p.Placement.OfferID, sub)
 	}
-	return s.Void(x) || !x.Owned() && adopter(s, now, x, runnersOf(s, x)) == p
+	return s.HasVoidOwner(x) || !x.Owned() && workerToAdopt(s, now, x, runnersOf(s, x)) == p
 }

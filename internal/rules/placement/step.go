@@ -26,18 +26,18 @@ const (
 	maxSteps      = 1 << 48
 )
 
-func offsetOf(seconds float64) time.Duration {
+func signedDuration(seconds float64) time.Duration {
 	limit := longestLength.Seconds()
 	return time.Duration(math.Round(min(max(seconds, -limit), limit) * float64(time.Second)))
 }
 
-func lengthOf(seconds float64) time.Duration { return max(offsetOf(seconds), 0) }
+func nonNegativeDuration(seconds float64) time.Duration { return max(signedDuration(seconds), 0) }
 
-func timeIn(now time.Time, seconds *float64) time.Time {
+func timeAfterSeconds(now time.Time, seconds *float64) time.Time {
 	if seconds == nil {
 		return time.Time{}
 	}
-	return now.Add(offsetOf(*seconds)).UTC()
+	return now.Add(signedDuration(*seconds)).UTC()
 }
 
 // recordStep adds a report to the checkpoint c, which replaces old.
@@ -55,9 +55,9 @@ func recordStep(d *state.Draft, x *state.Placement, old, c *state.Checkpoint, re
 	}
 	c.StoredStep = &step
 	d.StepResults = append(d.StepResults, state.StepResults{StepCounts: news, Group: x.Group})
-	noteStepInRollout(d, x, old, c, news.Succeeded > 0)
+	recordStepInRollout(d, x, old, c, news.Succeeded > 0)
 
-	proves := x.Standing().Unproved() && before.Succeeded == 0 && step.Succeeded > 0
+	proves := x.FailureStatus().Unproved() && before.Succeeded == 0 && step.Succeeded > 0
 	if proves || !step.StopBy.IsZero() || postponesRetry(&step, longestRetryAfter) {
 		d.EnqueuePlacement(x.Name())
 	}
@@ -71,34 +71,34 @@ func recordStep(d *state.Draft, x *state.Placement, old, c *state.Checkpoint, re
 // applyReport returns the results that the record did not have yet.
 func applyReport(step *state.Step, report *model.StepReport, now time.Time) (news model.StepCounts) {
 	step.Schedule = model.Schedule{
-		Every: lengthOf(report.EverySeconds), DueAt: timeIn(now, report.DueInSeconds),
+		Every: nonNegativeDuration(report.EverySeconds), DueAt: timeAfterSeconds(now, report.DueInSeconds),
 		Errors: min(max(report.Errors, 0), maxErrors),
 	}
-	step.Timeout = lengthOf(report.TimeoutSeconds)
-	step.StopBy = timeIn(now, report.StopInSeconds)
+	step.Timeout = nonNegativeDuration(report.TimeoutSeconds)
+	step.StopBy = timeAfterSeconds(now, report.StopInSeconds)
 	if succeeded := min(report.Succeeded, maxSteps); succeeded > step.Succeeded {
 		news.Succeeded = succeeded - step.Succeeded
 		step.Succeeded = succeeded
-		step.SucceededAt = now.Add(-lengthOf(report.SuccessAgeSeconds)).UTC()
-		step.Took = lengthOf(report.DurationSeconds)
+		step.SucceededAt = now.Add(-nonNegativeDuration(report.SuccessAgeSeconds)).UTC()
+		step.Took = nonNegativeDuration(report.DurationSeconds)
 		step.NotRunYet = false
 		news.Seconds = float64(news.Succeeded) * step.Took.Seconds()
 	}
 	if failed := min(report.Failed, maxSteps); failed > step.Failed {
 		news.Failed = failed - step.Failed
 		step.Failed = failed
-		step.Error = model.ClipDetail(report.Error)
-		step.ErrorAt = now.Add(-lengthOf(report.ErrorAgeSeconds)).UTC()
+		step.Error = model.TruncateDetail(report.Error)
+		step.ErrorAt = now.Add(-nonNegativeDuration(report.ErrorAgeSeconds)).UTC()
 	}
 	if report.CutBy != "" && step.CutBy == "" {
 		news.Cut = 1
-		step.CutBy = model.ClipDetail(report.CutBy)
+		step.CutBy = model.TruncateDetail(report.CutBy)
 	}
 	return news
 }
 
 // stepAfresh returns a step's record after an operator has replaced its checkpoint. The next step is a first one.
-func stepAfresh(old *state.Step) *state.Step {
+func resetStep(old *state.Step) *state.Step {
 	if old == nil {
 		return nil
 	}
@@ -116,7 +116,7 @@ func (r Rules) StallLimit(s *state.State, group string, step *state.Step) time.D
 		return within
 	case step == nil || stuckAfter <= 0:
 		return 0
-	case step.Timeout > 0: // its worker ends it, if it can
+	case step.Timeout > 0: // the worker should cancel the step at its timeout
 		return step.Timeout + stuckAfter
 	case step.Periodic():
 		return max(stuckAfter, step.Every, 2*step.Took)
@@ -125,36 +125,36 @@ func (r Rules) StallLimit(s *state.State, group string, step *state.Step) time.D
 }
 
 // longestPatience limits how long balancing waits for a step.
-const longestPatience = time.Hour
+const maxStepWait = time.Hour
 
-func (r Rules) patienceWith(s *state.State, x *state.Placement) time.Duration {
+func (r Rules) stepWaitFor(s *state.State, x *state.Placement) time.Duration {
 	if !x.Patient {
 		return 0
 	}
 	step := cmp.Or(s.StepOfRun(x), &state.Step{})
-	limit := cmp.Or(r.StallLimit(s, x.Group, step), longestPatience)
-	return min(max(limit, 2*step.Took), longestPatience) // a long job may report more often than report_within
+	limit := cmp.Or(r.StallLimit(s, x.Group, step), maxStepWait)
+	return min(max(limit, 2*step.Took), maxStepWait) // a long job may report more often than report_within
 }
 
 // mayBePatient reports whether the stop that begins now can wait for the running step.
-func (o *ownership) mayBePatient(end model.RunEnd) bool {
+func (o *placementUpdate) canWaitForStep(end model.RunEnd) bool {
 	return end == model.RunMoved && o.NextReason == state.ForBalance && o.d.StepOfRun(o.Placement).Periodic() &&
-		o.d.Stalls.On(o.Group, o.Owner.ID, o.Subscription) == nil
+		o.d.Stalls.OnPeer(o.Group, o.Owner.ID, o.Subscription) == nil
 }
 
 // overtakeMove gives a stop a more urgent reason than a move, for which a worker lets a step go on for long.
-func (o *ownership) overtakeMove(end model.RunEnd, detail string) {
+func (o *placementUpdate) overrideMoveReason(end model.RunEnd, detail string) {
 	if o.Run.End == model.RunMoved {
 		o.Run.End = ""
 		o.Patient = false
-		o.noteEnd(end, detail)
+		o.setRunEnd(end, detail)
 	}
 }
 
 // dropExtraStep forgets a request that the owner cannot read. It would otherwise run after the next upgrade.
-func (o *ownership) dropExtraStep() {
+func (o *placementUpdate) dropExtraStep() {
 	unreported := o.ExtraStep != 0 && o.Phase == model.PhaseServing && o.d.StepOfRun(o.Placement) == nil
-	if unreported && !o.waitsUntil(o.Since.Add(failures.MinProof), housekeeping) {
+	if unreported && !o.waitsUntil(o.Since.Add(failures.MinHealthyRun), housekeeping) {
 		o.ExtraStep = 0
 	}
 }
@@ -168,7 +168,7 @@ func StepStopsBy(s *state.State, x *state.Placement) time.Time {
 }
 
 // hasSucceeded reports whether a step of the current run has.
-func (o *ownership) hasSucceeded() bool {
+func (o *placementUpdate) hasSucceeded() bool {
 	step := o.d.StepOfRun(o.Placement)
 	return step != nil && step.Succeeded > 0
 }

@@ -19,12 +19,12 @@ func postponesRetry(step *state.Step, limit time.Duration) bool {
 }
 
 // followPostponed begins or ends that stall.
-func (o *ownership) followPostponed() {
+func (o *placementUpdate) updatePostponedStall() {
 	if o.Last == "" {
 		return
 	}
 	step := o.d.Checkpoints.LookUp(o.Group, o.Subscription).Step()
-	stall := o.d.Stalls.On(o.Group, o.Last, o.Subscription)
+	stall := o.d.Stalls.OnPeer(o.Group, o.Last, o.Subscription)
 	if stall != nil && stall.Postponed && (step == nil || step.Errors == 0) {
 		peers.EndStall(o.d, stall)
 	}

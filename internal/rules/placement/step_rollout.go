@@ -12,19 +12,19 @@ import (
 
 // noteStepInRollout keeps what a report shows about a new version. The checkpoint c replaces old, and is not stored
 // yet.
-func noteStepInRollout(d *state.Draft, x *state.Placement, old, c *state.Checkpoint, succeeded bool) {
+func recordStepInRollout(d *state.Draft, x *state.Placement, old, c *state.Checkpoint, succeeded bool) {
 	r := d.Rollouts.Current(x.Group)
 	if r == nil {
 		return
 	}
 	onNew := r.Includes(x.Run.Version, x.Run.StartedAt)
-	if onNew && old != nil && reshapes(old.Value, c.Value) {
+	if onNew && old != nil && changesStructure(old.Value, c.Value) {
 		c.StoredStep.ReshapedIn = r.Number
 	}
 	if !succeeded {
 		return
 	}
-	d.NoteSuccess(r, c.StoredStep.SucceededAt)
+	d.SetLastSuccess(r, c.StoredStep.SucceededAt)
 	if !onNew {
 		c.StoredStep.ReshapedIn = 0
 	} else if !r.HasStepped {
@@ -42,8 +42,8 @@ func scheduleFor(x *state.Placement, step *state.Step) *model.Schedule {
 		schedule.DueAt = x.Run.GrantedAt
 	}
 	// Errors on the new version must not make a rare error end the run on the old version, which would excuse the new.
-	if x.Marks != nil && x.Streak > 0 && !x.Marks.Includes(x.Run.Version, x.Run.StartedAt) {
-		if last := x.LastOfStreak(); x.Marks.Includes(last.Version, last.StartedAt) {
+	if x.VersionFailures != nil && x.Streak > 0 && !x.VersionFailures.Includes(x.Run.Version, x.Run.StartedAt) {
+		if last := x.LastOfStreak(); x.VersionFailures.Includes(last.Version, last.StartedAt) {
 			schedule.Errors = 0
 		}
 	}
@@ -52,24 +52,24 @@ func scheduleFor(x *state.Placement, step *state.Step) *model.Schedule {
 
 // reshapes reports whether two checkpoints differ in their types or keys, so that an old version may be unable to read
 // the second. A new value alone does not count, or any tenant that breaks during a rollout would stop it.
-func reshapes(before, after string) bool {
+func changesStructure(before, after string) bool {
 	var a, b any
 	return before != after && json.Unmarshal([]byte(before), &a) == nil && json.Unmarshal([]byte(after), &b) == nil &&
-		!sameForm(a, b)
+		!sameStructure(a, b)
 }
 
-func sameForm(a, b any) bool {
+func sameStructure(a, b any) bool {
 	if a == nil || b == nil {
 		return true
 	}
 	switch a := a.(type) {
 	case map[string]any:
 		b, is := b.(map[string]any)
-		return is && maps.EqualFunc(a, b, sameForm)
+		return is && maps.EqualFunc(a, b, sameStructure)
 	case []any:
 		b, is := b.([]any)
 		n := min(len(a), len(b))
-		return is && slices.EqualFunc(a[:n], b[:n], sameForm)
+		return is && slices.EqualFunc(a[:n], b[:n], sameStructure)
 	}
 	return reflect.TypeOf(a) == reflect.TypeOf(b)
 }

@@ -44,6 +44,6 @@ func TestReshapes(t *testing.T) {
 		{`{"a":1}`, `{"b":1}`}:       true,
 		{`{"a":[1]}`, `{"a":[[1]]}`}: true,
 	} {
-		assert.Equal(t, want, reshapes(values[0], values[1]), values)
+		assert.Equal(t, want, changesStructure(values[0], values[1]), values)
 	}
 }

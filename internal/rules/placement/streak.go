@@ -10,7 +10,7 @@ import (
 )
 
 // addBadRun adds a run that has just ended to the streak.
-func (o *ownership) addBadRun(run *state.Run) {
+func (o *placementUpdate) addBadRun(run *state.Run) {
 	bad := failures.BadRun{
 		Process: run.Process, At: o.d.Now.UTC(), Version: run.Version, StartedAt: run.StartedAt, Token: run.Token,
 		Failed: run.End == model.RunFailed,
@@ -19,29 +19,29 @@ func (o *ownership) addBadRun(run *state.Run) {
 		bad.Lasted = run.EndedAt.Sub(run.ReadyAt)
 	}
 	if !bad.Failed {
-		bad.HeldBefore = o.heldBefore(&bad)
+		bad.HeldBefore = o.loadBeforeCrashes(&bad)
 	}
-	o.noteSetback(run, o.Reason)
+	o.recordSetback(run, o.Reason)
 	o.Add(bad)
 	o.judgeVersion(o.NewConfig)
 }
 
 // checkProof ends the streak, and clears the marks, if the owner's newest heartbeat proves the run healthy.
-func (o *ownership) checkProof(owner *state.Peer) {
-	succeeded := o.Standing().Unproved() && o.hasSucceeded()
+func (o *placementUpdate) checkRunHealthy(owner *state.Peer) {
+	succeeded := o.FailureStatus().Unproved() && o.hasSucceeded()
 	// A periodic step does nothing between its runs, so lasting proves nothing.
-	if o.Standing().Unproved() && !succeeded && slices.Contains(owner.Placement.Unproved, o.Subscription) {
+	if o.FailureStatus().Unproved() && !succeeded && slices.Contains(owner.Placement.Unproved, o.Subscription) {
 		o.expects(time.Time{}, "Its run can prove healthy only after a step has succeeded.")
 		return
 	}
-	if o.Standing().TriesAgain() {
-		o.expects(o.Since.Add(o.Marks.Proof), "Its run clears its marks on the new version, with the next heartbeat.")
+	if o.FailureStatus().RetriesNewVersion() {
+		o.expects(o.Since.Add(o.VersionFailures.Proof), "Its run clears its marks on the new version, with the next heartbeat.")
 	}
 	if o.Phase == model.PhaseServing && o.Streak > 0 {
-		o.expects(o.Standing().ProofDue(), "Its run proves healthy and ends its streak, with the next heartbeat.")
-		o.wakeIfOutageEnded()
+		o.expects(o.FailureStatus().HealthyAt(), "Its run proves healthy and ends its streak, with the next heartbeat.")
+		o.retryOthersIfOutageEnded()
 	}
-	if recovery, ended := o.Standing().Prove(owner.LastSeen, succeeded); ended {
+	if recovery, ended := o.FailureStatus().ApplyHeartbeat(owner.LastSeen, succeeded); ended {
 		if recovery.EndsTrial {
 			// The cause was shared, so the waiting suspects need no trials of their own.
 			o.d.EndTrial(o.Group)
@@ -52,10 +52,11 @@ func (o *ownership) checkProof(owner *state.Peer) {
 }
 
 // provesRun reports whether a heartbeat ends the streak or clears the marks of one of its sender's subscriptions.
-func provesRun(s *state.State, now time.Time, hb *model.Heartbeat) bool {
+func provesRunHealthy(s *state.State, now time.Time, hb *model.Heartbeat) bool {
 	for x := range s.Placements.Unproved(hb.Group, hb.InstanceID) {
-		standing := x.Standing()
-		if (standing.ProvedBy(now) || standing.ClearedBy(now)) && !slices.Contains(hb.Unproved, x.Subscription) {
+		standing := x.FailureStatus()
+		if (standing.ProvedHealthyBy(now) || standing.NewVersionClearedBy(now)) &&
+			!slices.Contains(hb.Unproved, x.Subscription) {
 			return true
 		}
 	}
@@ -63,14 +64,14 @@ func provesRun(s *state.State, now time.Time, hb *model.Heartbeat) bool {
 }
 
 // pardonReturned forgets each crash whose process is sending heartbeats again. That process was only unreachable.
-func (o *ownership) pardonReturned() {
+func (o *placementUpdate) withdrawFalseCrashes() {
 	for i, run := range slices.Backward(o.BadRuns) {
 		// A process that is back has not crashed.
 		if p := o.peer(run.ID); run.Failed || !p.Placed() || p.Process() != run.Process {
 			continue
 		}
 		o.correctCrash(run.Token)
-		if restEnded := o.Pardon(i); restEnded {
+		if restEnded := o.WithdrawCrash(i); restEnded {
 			o.endBackoff()
 		}
 	}

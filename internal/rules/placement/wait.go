@@ -9,7 +9,7 @@ import (
 // Whatever holds a subscription back has its words, and if possible its end. Explain prints them.
 
 // Step is something that will happen. At is zero if it waits for a change, such as a worker's report.
-type Step struct {
+type UpcomingStep struct {
 	What string
 	At   time.Time
 }
@@ -19,7 +19,7 @@ const housekeeping = ""
 
 // waitsUntil reports whether a deadline is in the future. If so, it schedules the record's next evaluation for then.
 // then says what happens at the deadline.
-func (o *ownership) waitsUntil(deadline time.Time, then string) bool {
+func (o *placementUpdate) waitsUntil(deadline time.Time, then string) bool {
 	if !o.d.Now.Before(deadline) {
 		return false
 	}
@@ -31,20 +31,20 @@ func (o *ownership) waitsUntil(deadline time.Time, then string) bool {
 }
 
 // expects is waitsUntil for a step that a heartbeat or a command brings.
-func (o *ownership) expects(at time.Time, what string) {
+func (o *placementUpdate) expects(at time.Time, what string) {
 	if o.next != nil && what != housekeeping {
-		*o.next = append(*o.next, Step{what, at.UTC()})
+		*o.next = append(*o.next, UpcomingStep{what, at.UTC()})
 	}
 }
 
 // endWaits ends the subscription's expired waits: an operator's pause, a rest, and the waits for a retry or a return.
-func (o *ownership) endWaits(events *batch) {
+func (o *placementUpdate) endWaits(events *eventBatch) {
 	if o.Pause != nil && !o.Pause.Until.IsZero() && !o.waitsUntil(o.Pause.Until, "The pause ends.") {
 		o.endPause()
 		events.add(o.key(), model.EventSubscriptionResumed, "expired")
 	}
-	if o.Resting && o.NotBefore.IsZero() { // a released version lets the sixth rest wait for an operator
-		o.NotBefore = o.Since.Add(o.RestLength())
+	if o.Resting && o.NotBefore.IsZero() { // an older release made the sixth quarantine last until an operator ended it
+		o.NotBefore = o.Since.Add(o.QuarantineLength())
 	}
 	then := "It is retried."
 	switch {

@@ -54,12 +54,12 @@ func AdmitMemory(s *state.State, c *model.Config, group string) error {
 // AdmitBytes is AdmitMemory for a request that can be large.
 func AdmitBytes(s *state.State, c *model.Config, group string, more int) error {
 	key := model.UsageKey{Group: group, Resource: model.ResourceMemory}
-	needed := s.Usage.Of(key.Resource, group) - s.FormerBytes(group) + more // see FormerInExcess
+	needed := s.Usage.Of(key.Resource, group) - s.FormerBytes(group) + more
 	if quota, hasQuota := c.Quotas[key]; hasQuota && needed > quota {
 		return Refuse(s, key, "its quota max_memory is %.4g MiB", float64(quota)/(1<<20))
 	}
 	use := c.MemoryUse()
-	if !use.Short() {
+	if !use.IsLow() {
 		return nil
 	}
 	// The usage is an estimate, so the limit is converted to its scale.
@@ -72,7 +72,7 @@ func AdmitBytes(s *state.State, c *model.Config, group string, more int) error {
 
 // FormerInExcess returns a former value that must make room, or nil. It is one of a group above its quota of
 // memory, or of the largest group while the service is short of memory.
-func FormerInExcess(s *state.State, c *model.Config) *state.Former {
+func FormerInExcess(s *state.State, c *model.Config) *state.FormerCheckpoint {
 	var full []string
 	for a, quota := range c.Quotas {
 		if a.Resource == model.ResourceMemory && s.Usage.Of(a.Resource, a.Group) > quota &&
@@ -83,7 +83,7 @@ func FormerInExcess(s *state.State, c *model.Config) *state.Former {
 	if full != nil {
 		return s.LeastNeededFormer(slices.Min(full))
 	}
-	if !c.MemoryUse().Short() {
+	if !c.MemoryUse().IsLow() {
 		return nil
 	}
 	largest, _ := s.Usage.Largest(model.ResourceMemory)

@@ -85,6 +85,6 @@ func TestMakeRoom_HidesTheAuthorOnlyDuringTheDeletion(t *testing.T) {
 func TestLevel_TrimsTheLargestFirst(t *testing.T) {
 	t.Parallel()
 	for want, amounts := range map[int][]int{100: {60, 40}, 99: {500, 1, 0}, 45: {10, 80, 500}} {
-		assert.Equal(t, want, Level(amounts, 100), amounts)
+		assert.Equal(t, want, FairShare(amounts, 100), amounts)
 	}
 }

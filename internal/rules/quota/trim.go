@@ -13,9 +13,9 @@ const candidates = 100
 
 // Trim yields what a history must lose, until it is within its limits or the ledger entry is full. The caller must
 // delete each cut, or end the loop.
-func Trim(d *state.Draft, h state.History, limits ...Limit) iter.Seq[state.Cut] {
+func Trim(d *state.Draft, h state.History, limits ...Limit) iter.Seq[state.Trim] {
 	exceeded := func(l Limit) bool { return d.Usage.Total(l.Resource) > l.Most }
-	return func(yield func(state.Cut) bool) {
+	return func(yield func(state.Trim) bool) {
 		for !d.Full() {
 			i := slices.IndexFunc(limits, exceeded)
 			if i < 0 {
@@ -26,7 +26,7 @@ func Trim(d *state.Draft, h state.History, limits ...Limit) iter.Seq[state.Cut] 
 				return
 			}
 			if !cut.Whole {
-				d.Trimmed = append(d.Trimmed, model.UsageKey{Group: cut.Group, Resource: limits[0].Resource.Shown()})
+				d.Trimmed = append(d.Trimmed, model.UsageKey{Group: cut.Group, Resource: limits[0].Resource.Label()})
 			}
 		}
 	}
@@ -35,20 +35,20 @@ func Trim(d *state.Draft, h state.History, limits ...Limit) iter.Seq[state.Cut] 
 // nextCut chooses the oldest record of the largest group. Among many small groups, one rollout makes a group the
 // largest, and it would lose its events before a stream has read them. So a group with at most a tenth loses records
 // only in the older half.
-func (l Limit) nextCut(s *state.State, h state.History) state.Cut {
+func (l Limit) nextCut(s *state.State, h state.History) state.Trim {
 	seen := 0
 	for group, amount := range s.Usage.Ranked(l.Resource) {
 		oldest := h.OldestOf(group)
 		newer := h.NewerThan(oldest)
 		if newer >= h.Len()/2 || amount > l.Most/10 && newer > 0 {
-			return state.Cut{Record: oldest, Group: group}
+			return state.Trim{Record: oldest, Group: group}
 		}
 		seen++
 		if seen == candidates {
 			break
 		}
 	}
-	return state.Cut{Record: h.Oldest(), Whole: true}
+	return state.Trim{Record: h.Oldest(), Whole: true}
 }
 
 // MakeRoom runs a deletion at a group's expense. The audit and the events do not name the command's author,
@@ -65,7 +65,7 @@ func MakeRoom(d *state.Draft, at model.UsageKey, deletion func()) {
 }
 
 // Level returns how much each group may keep, if the largest are trimmed until all amounts together fit.
-func Level(amounts []int, limit int) int {
+func FairShare(amounts []int, limit int) int {
 	left := limit
 	for i, amount := range slices.Sorted(slices.Values(amounts)) {
 		if even := left / (len(amounts) - i); amount > even {

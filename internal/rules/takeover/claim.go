@@ -178,7 +178,7 @@ func expireClaim(d *state.Draft, c *state.Claim) {
 	}
 	o := p.Episode.Find(c.Subscription)
 	if o.State == model.OrphanOpen && (o.ID == c.OrphanID || o.OpenedAt.Before(d.Now)) {
-		peers.AnnounceAgain(d, p, c.Subscription)
+		peers.RepeatOrphanDetected(d, p, c.Subscription)
 	}
 }
 
@@ -195,7 +195,7 @@ func (r Rules) ExpireClaims(d *state.Draft) {
 
 // ReplaceInheritedToken gives a claim a new fencing token if its current token is from before the last failover.
 func ReplaceInheritedToken(d *state.Draft, c *state.Claim) *state.Claim {
-	if !d.Terms.Inherited(c.Token) {
+	if !d.Terms.IsFromEarlierTerm(c.Token) {
 		return c
 	}
 	renewed := *c

@@ -37,7 +37,7 @@ func (r Rules) AwaitedAssignment(s *state.State, now time.Time, group, subscript
 // isVacant reports whether a plan may still assign an orphan. It may not if the subscription is claimed or assigned, or
 // has a newer orphan.
 func (r Rules) isVacant(s *state.State, now time.Time, group string, v *model.Vacancy) bool {
-	return s.Peers.OpenOrphan(group, v.Subscription, v.OrphanID) &&
+	return s.Peers.IsClaimable(group, v.Subscription, v.OrphanID) &&
 		claimObstacle(s, model.SubscriptionKey{Group: group, Subscription: v.Subscription}) == nil &&
 		!s.Claims.Get(state.Name(group, v.Subscription)).Active() &&
 		r.AwaitedAssignment(s, now, group, v.Subscription) == nil
@@ -109,7 +109,7 @@ func (r Rules) ProposePlan(s *state.State, now time.Time, group string, by model
 	vacant, omitted := r.findVacancies(s, now, group, 0)
 	able := Candidates(s, group)
 	return &state.Plan{
-		Group: group, Strategy: by, Basis: model.Basis(by, able), Omitted: omitted,
+		Group: group, Strategy: by, Basis: model.CandidateDigest(by, able), Omitted: omitted,
 		Choices: model.Distribute(by, vacant, able),
 	}
 }
@@ -132,7 +132,7 @@ func CurrentBasis(s *state.State, id string) string {
 	if p == nil {
 		return ""
 	}
-	return model.Basis(p.Strategy, Candidates(s, p.Group))
+	return model.CandidateDigest(p.Strategy, Candidates(s, p.Group))
 }
 
 // ApplyPlan accepts a plan if its orphans and candidates are unchanged. AssignPlanned then creates the assignments,

@@ -40,7 +40,7 @@ type key struct {
 
 // Parse reads a file's content. It skips empty lines and comments, and accepts a byte order mark.
 func Parse(content []byte) (Keys, error) {
-	text, _, _ := transform.Bytes(unicode.BOMOverride(transform.Nop), content) // what it cannot decode is no key
+	text, _, _ := transform.Bytes(unicode.BOMOverride(transform.Nop), content)
 	var k Keys
 	for i, line := range strings.Split(string(text), "\n") {
 		line, _, _ = strings.Cut(line, "#")

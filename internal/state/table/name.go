@@ -10,7 +10,7 @@ import (
 // Sep joins the parts of a name. No part contains it, because validation rejects control characters.
 const Sep = "\x00"
 
-func extended(prefix string, parts []string) string {
+func joinWithPrefix(prefix string, parts []string) string {
 	text := append(make([]byte, 0, 128), prefix...)
 	return string(appendParts(text, parts))
 }

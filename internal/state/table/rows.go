@@ -82,7 +82,7 @@ func Narrow[R any](t *Rows, narrow func(old, r *R) (*R, *R), indexes []Index, ta
 }
 
 // Hash makes Get faster for the writer, at the cost of a map. The table must be empty.
-func Hash(t *Rows) { t.hashed = map[string]any{} }
+func EnableHashLookup(t *Rows) { t.hashed = map[string]any{} }
 
 // Family returns the first part of the stored keys.
 func (t *Rows) Family() string { return t.family }
@@ -108,7 +108,7 @@ func Tree(t *Rows) *tree.Records { return &t.rows }
 // Prefix returns the beginning of all names that have the given first parts.
 //
 //go:noinline
-func Prefix(parts []string) string { return extended("", parts) }
+func Prefix(parts []string) string { return joinWithPrefix("", parts) }
 
 // HasKey reports whether an index has the key with the given parts, which include the record's name.
 func (t *Rows) HasKey(index Index, parts ...string) bool {
@@ -141,7 +141,7 @@ func (t *Rows) KeysUnder(index Index, parts ...string) iter.Seq[string] {
 
 // Counted returns the value of one counter. The first argument selects a set of counters, and the others are the
 // counter's name.
-func (t *Rows) Counted(tally Tally, of ...string) int {
+func (t *Rows) Counter(tally Tally, of ...string) int {
 	var key lookupKey
 	n, _ := t.tallies[tally].counts.Get(key.name(of...))
 	return n
@@ -178,7 +178,7 @@ func Patch[R any](t *Rows, name string, r, removed, added *R) {
 }
 
 // NoteWrite records that the ledger entry with the given number writes a record. r is nil for a deletion.
-func NoteWrite(t *Rows, e *Entry, number uint64, name string, r any) {
+func RecordWrite(t *Rows, e *Entry, number uint64, name string, r any) {
 	pruneUnknown(t, e, name, r)
 	t.changed = number
 }

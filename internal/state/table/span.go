@@ -74,7 +74,7 @@ func (s Span) Under(parts ...string) Span {
 	if slices.ContainsFunc(parts, func(part string) bool { return strings.Contains(part, Sep) }) {
 		s.keys = sortedKeys{}
 	}
-	s.prefix = extended(s.prefix, parts)
+	s.prefix = joinWithPrefix(s.prefix, parts)
 	return s
 }
 
@@ -102,7 +102,7 @@ func (s Span) WithPrefix(text string) Span {
 }
 
 // Down yields the keys up to the given one, in descending order. The span must be of an index.
-func (s Span) Down(from string) iter.Seq[string] {
+func (s Span) Descending(from string) iter.Seq[string] {
 	return func(yield func(string) bool) {
 		if s.keys.set == nil {
 			return
@@ -116,7 +116,7 @@ func (s Span) Down(from string) iter.Seq[string] {
 
 // Last returns the first key that Down yields.
 func (s Span) Last(from string) (string, bool) {
-	for key := range s.Down(from) {
+	for key := range s.Descending(from) {
 		return key, true
 	}
 	return "", false

@@ -48,14 +48,14 @@ func TestSet_KeepsIndexesAndTalliesEqualToTheRecords(t *testing.T) {
 					tagged[tag] = append(tagged[tag], strconv.Itoa(r.Size)+Sep+name)
 				}
 			}
-			assert.Equal(t, size, rows.Counted(sizes, "size"))
+			assert.Equal(t, size, rows.Counter(sizes, "size"))
 			for _, tag := range []string{"x", "y", "xy"} {
 				want := slices.Sorted(slices.Values(tagged[tag]))
 				span := rows.Span(byTag, tag)
 				assert.Equal(t, len(want), span.Count(), tag)
 				assert.Equal(t, want, slices.Collect(span.From("")), tag)
 				slices.Reverse(want)
-				assert.Equal(t, want, slices.Collect(span.Down("\xff")), tag)
+				assert.Equal(t, want, slices.Collect(span.Descending("\xff")), tag)
 			}
 		}
 		fork, _, _ := samples()

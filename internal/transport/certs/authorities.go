@@ -66,7 +66,7 @@ func (a *Authorities) Pool() *x509.CertPool {
 }
 
 // Trust returns a copy of a configuration that verifies with the present authorities.
-func (a *Authorities) Trust(base *tls.Config) *tls.Config {
+func (a *Authorities) WithRoots(base *tls.Config) *tls.Config {
 	config := cmp.Or(base.Clone(), &tls.Config{MinVersion: tls.VersionTLS12})
 	config.RootCAs = a.Pool()
 	return config
@@ -83,12 +83,12 @@ func (a *Authorities) Transport(base *http.Transport) Transport {
 	if a == nil {
 		return base
 	}
-	return &trusting{roots: a, base: base}
+	return &reloadingTransport{roots: a, base: base}
 }
 
 // trusting replaces its transport after a change, because the configuration of one in use must not be changed.
 // Requests under way keep their connections.
-type trusting struct {
+type reloadingTransport struct {
 	roots *Authorities
 	base  *http.Transport
 
@@ -96,7 +96,7 @@ type trusting struct {
 	inUse *http.Transport
 }
 
-func (t *trusting) current() *http.Transport {
+func (t *reloadingTransport) current() *http.Transport {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.inUse != nil {
@@ -106,14 +106,14 @@ func (t *trusting) current() *http.Transport {
 		t.inUse.CloseIdleConnections()
 	}
 	t.inUse = t.base.Clone()
-	t.inUse.TLSClientConfig = t.roots.Trust(t.base.TLSClientConfig)
+	t.inUse.TLSClientConfig = t.roots.WithRoots(t.base.TLSClientConfig)
 	return t.inUse
 }
 
 // RoundTrip implements Transport.
-func (t *trusting) RoundTrip(r *http.Request) (*http.Response, error) {
+func (t *reloadingTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	return t.current().RoundTrip(r)
 }
 
 // CloseIdleConnections implements Transport.
-func (t *trusting) CloseIdleConnections() { t.current().CloseIdleConnections() }
+func (t *reloadingTransport) CloseIdleConnections() { t.current().CloseIdleConnections() }

@@ -163,7 +163,7 @@ func TestServer_ResumesASessionOnlyUnderItsCertificate(t *testing.T) {
 	for _, version := range []uint16{tls.VersionTLS12, tls.VersionTLS13} {
 		a := newAuthority(t)
 		p, at := a.pairFor("a")
-		server := p.Server().Clone() // as net/http does
+		server := p.ServerConfig().Clone() // as net/http does
 		resumed := false
 		worker := tls.Dialer{Config: &tls.Config{
 			RootCAs: a.pool(), ServerName: "a", MinVersion: tls.VersionTLS12, MaxVersion: version,
@@ -188,16 +188,16 @@ func TestPeers_ReplicasTrustTheirOwnCertificateAndWhatTheirAuthoritySignedForThe
 	renewed, _ := a.pairFor("coordsvc.internal")
 	another, _ := a.pairFor("other.internal")
 	forged, _ := stranger.pairFor("coordsvc.internal")
-	require.NoError(t, call(own.Server(), own.Peers(nil)), "its own, though no authority is known")
-	require.NoError(t, call(renewed.Server(), own.Peers(&Authorities{pool: a.pool()})))
-	require.Error(t, call(renewed.Server(), own.Peers(nil)))
-	require.Error(t, call(another.Server(), own.Peers(&Authorities{pool: a.pool()})))
-	require.Error(t, call(forged.Server(), own.Peers(&Authorities{pool: a.pool()})))
+	require.NoError(t, call(own.ServerConfig(), own.ReplicaDialer(nil)), "its own, though no authority is known")
+	require.NoError(t, call(renewed.ServerConfig(), own.ReplicaDialer(&Authorities{pool: a.pool()})))
+	require.Error(t, call(renewed.ServerConfig(), own.ReplicaDialer(nil)))
+	require.Error(t, call(another.ServerConfig(), own.ReplicaDialer(&Authorities{pool: a.pool()})))
+	require.Error(t, call(forged.ServerConfig(), own.ReplicaDialer(&Authorities{pool: a.pool()})))
 
 	holder, err := DialerForCertificate(at.cert, nil)
 	require.NoError(t, err)
-	require.NoError(t, call(own.Server(), holder))
-	require.Error(t, call(forged.Server(), holder))
+	require.NoError(t, call(own.ServerConfig(), holder))
+	require.Error(t, call(forged.ServerConfig(), holder))
 	for _, wrong := range []string{at.key, "/nowhere"} {
 		_, err = DialerForCertificate(wrong, nil)
 		require.Error(t, err)
@@ -216,11 +216,11 @@ func TestPeers_FollowTheCAFile(t *testing.T) {
 	other, _ := next.pairFor("coordsvc")
 	roots, err := OpenAuthorities(at.cert)
 	require.NoError(t, err)
-	dial := own.Peers(roots)
-	require.Error(t, call(other.Server(), dial))
+	dial := own.ReplicaDialer(roots)
+	require.Error(t, call(other.ServerConfig(), dial))
 	saved := "\ufeff" + string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: next.cert.Raw}))
 	require.NoError(t, os.WriteFile(at.cert, []byte(strings.ReplaceAll(saved, "\n", "\r\n")), 0o600))
-	require.NoError(t, call(other.Server(), dial))
+	require.NoError(t, call(other.ServerConfig(), dial))
 	require.NoError(t, os.Remove(at.cert))
-	require.NoError(t, call(other.Server(), dial))
+	require.NoError(t, call(other.ServerConfig(), dial))
 }

@@ -21,7 +21,7 @@ type Pair struct {
 
 	mu          sync.Mutex
 	polledAt    time.Time
-	text        []byte // of both files, as they are in force
+	text        []byte // the content of both files that is currently in use
 	certificate *tls.Certificate
 	problem     string
 	since       time.Time
@@ -38,7 +38,7 @@ func Open(certFile, keyFile string, logger *slog.Logger) (*Pair, error) {
 
 // Server is how to serve with the pair. A session resumes only under the certificate with which it began. Otherwise
 // running workers would not see a new one, and a bad one would show only after the next restart.
-func (p *Pair) Server() *tls.Config {
+func (p *Pair) ServerConfig() *tls.Config {
 	config := &tls.Config{
 		MinVersion:     tls.VersionTLS12,
 		GetCertificate: func(*tls.ClientHelloInfo) (*tls.Certificate, error) { return p.current(), nil },

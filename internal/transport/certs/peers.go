@@ -17,8 +17,8 @@ type Dial func(ctx context.Context, network, address string) (net.Conn, error)
 
 // Peers returns a dialer for other replicas. It accepts this replica's own certificate, or one that roots have signed.
 // nil roots are the system's.
-func (p *Pair) Peers(roots *Authorities) Dial {
-	return peers(func() *x509.Certificate { return p.current().Leaf }, roots)
+func (p *Pair) ReplicaDialer(roots *Authorities) Dial {
+	return replicaDialer(func() *x509.Certificate { return p.current().Leaf }, roots)
 }
 
 // DialerForCertificate connects to a server that presents the certificate in a file. It does not need the key.
@@ -35,13 +35,13 @@ func DialerForCertificate(certFile string, roots *Authorities) (Dial, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", certFile, err)
 	}
-	return peers(func() *x509.Certificate { return own }, roots), nil
+	return replicaDialer(func() *x509.Certificate { return own }, roots), nil
 }
 
 // connectTimeout is for the connection and for the handshake, each.
 const connectTimeout = time.Second
 
-func peers(own func() *x509.Certificate, roots *Authorities) Dial {
+func replicaDialer(own func() *x509.Certificate, roots *Authorities) Dial {
 	return func(ctx context.Context, network, address string) (net.Conn, error) {
 		host, _, err := net.SplitHostPort(address)
 		if err != nil {
@@ -69,11 +69,11 @@ func peers(own func() *x509.Certificate, roots *Authorities) Dial {
 	}
 }
 
-var errNobody = errors.New("the other replica sent no certificate")
+var errNoCertificate = errors.New("the other replica sent no certificate")
 
 func verify(chain []*x509.Certificate, host string, own *x509.Certificate, roots *x509.CertPool) error {
 	if len(chain) == 0 {
-		return errNobody
+		return errNoCertificate
 	}
 	shown := chain[0]
 	if shown.Equal(own) {

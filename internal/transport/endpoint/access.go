@@ -34,7 +34,7 @@ func (a Access) Credentials(first *URL) (user, password string) {
 
 // Follow returns a NewestURL that keeps the last good result of read. A URL of other hosts is not good: its password
 // is for another server.
-func Follow(first string, read func() (string, error), log *slog.Logger) func() string {
+func ReloadingURL(first string, read func() (string, error), log *slog.Logger) func() string {
 	var mu sync.Mutex
 	var ignored string
 	last := first

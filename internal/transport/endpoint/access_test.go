@@ -13,7 +13,7 @@ func TestFollow_KeepsTheLastLoginOfTheSameServer(t *testing.T) {
 	var log strings.Builder
 	var inFile string
 	read := func() (string, error) { return inFile, nil }
-	newest := Follow("redis://first@a", read, slog.New(slog.NewTextHandler(&log, nil)))
+	newest := ReloadingURL("redis://first@a", read, slog.New(slog.NewTextHandler(&log, nil)))
 	for _, inFile = range []string{"redis://second@a,b", "", "redis://third@c", "redis://third@c"} {
 		assert.Equal(t, "redis://second@a,b", newest(), inFile)
 	}

@@ -13,7 +13,7 @@ import (
 // and one that hangs still accepts connections.
 func DialAnyAddress(ctx context.Context, network, address string) (net.Conn, error) {
 	host, _, _ := net.SplitHostPort(address)
-	all, _ := net.DefaultResolver.LookupNetIP(ctx, "ip", host) // the dialer reports a failure
+	all, _ := net.DefaultResolver.LookupNetIP(ctx, "ip", host) // if the lookup fails, the dialer reports that
 	return dialAnyOf(ctx, network, address, all)
 }
 

@@ -46,7 +46,7 @@ func ParseURL(raw string) (*URL, error) {
 	for host := range strings.SplitSeq(hosts, ",") {
 		u.Hosts = append(u.Hosts, strings.TrimSpace(host))
 	}
-	if loginErr != nil || queryErr != nil || slices.ContainsFunc(u.Hosts, isNoHost) {
+	if loginErr != nil || queryErr != nil || slices.ContainsFunc(u.Hosts, isInvalidHost) {
 		return nil, errURL
 	}
 	return u, nil
@@ -80,7 +80,7 @@ func parseLogin(login string) (user *url.Userinfo, err error) {
 	return user, cmp.Or(nameErr, passwordErr)
 }
 
-func isNoHost(text string) bool {
+func isInvalidHost(text string) bool {
 	parts := hostForm.FindStringSubmatch(text)
 	if parts == nil {
 		return true
@@ -115,7 +115,7 @@ func (u *URL) Redacted() string {
 }
 
 // Switch reads a parameter that is true or false.
-func (u *URL) Switch(name string, usual bool) (bool, error) {
+func (u *URL) BoolParam(name string, usual bool) (bool, error) {
 	is, err := strconv.ParseBool(cmp.Or(u.Query.Get(name), strconv.FormatBool(usual)))
 	if err != nil {
 		return false, fmt.Errorf("has a %s that is neither true nor false", name)
@@ -126,7 +126,7 @@ func (u *URL) Switch(name string, usual bool) (bool, error) {
 // CheckParameters refuses a parameter that is not known.
 func (u *URL) CheckParameters(known ...string) error {
 	for name := range u.Query {
-		if !slices.Contains(known, name) { // the name could be the rest of a password with an ampersand
+		if !slices.Contains(known, name) {
 			return fmt.Errorf("has an unknown parameter; %s:// takes %s", u.Scheme,
 				cmp.Or(strings.Join(known, ", "), "none"))
 		}

@@ -106,7 +106,7 @@ func (c *Client) Do(ctx context.Context, method, path string, in, out any) error
 	defer response.Body.Close()
 	answer := json.NewDecoder(io.LimitReader(response.Body, maxResponse))
 	if response.StatusCode >= http.StatusMultipleChoices {
-		return refusal(response, answer)
+		return statusError(response, answer)
 	}
 	if err := answer.Decode(out); err != nil {
 		return fmt.Errorf("read the API server's answer: %w", err)
@@ -138,9 +138,9 @@ func (c *Client) request(ctx context.Context, method, path string, in any) (*htt
 	return request, nil
 }
 
-func refusal(response *http.Response, answer *json.Decoder) error {
+func statusError(response *http.Response, answer *json.Decoder) error {
 	var status struct{ Reason, Message string }
-	_ = answer.Decode(&status) // a proxy's page has neither, and says nothing about the object
+	_ = answer.Decode(&status) // a proxy's error page has neither field, and so gives a generic error
 	switch status.Reason {
 	case "NotFound":
 		return fmt.Errorf("%w: %s", ErrNotFound, status.Message)

@@ -68,16 +68,16 @@ func (s *Sentinels) poll(ctx context.Context) (vote, error) {
 			answers <- response
 		}()
 	}
-	return count(ctx, answers, len(s.clients))
+	return countVotes(ctx, answers, len(s.clients))
 }
 
 // count returns a vote for the master that most Sentinels name. After a timeout, the votes so far decide.
-func count(ctx context.Context, answers <-chan vote, voters int) (winner vote, err error) {
+func countVotes(ctx context.Context, answers <-chan vote, voters int) (winner vote, err error) {
 	votes := map[string]int{}
 	var late <-chan time.Time
 	for left := voters; left > 0 && votes[winner.master] <= voters/2; left-- {
 		select {
-		case <-ctx.Done(): // the library heeds only a deadline
+		case <-ctx.Done(): // the library respects only deadlines, and not cancellation
 			if winner.master != "" {
 				return winner, nil
 			}

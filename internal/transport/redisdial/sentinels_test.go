@@ -36,7 +36,7 @@ func TestCount_TakesTheVotesThatArriveInTime(t *testing.T) {
 			ctx, cancel := context.WithTimeout(t.Context(), c.limit)
 			defer cancel()
 			began := time.Now()
-			winner, err := count(ctx, answers, 3)
+			winner, err := countVotes(ctx, answers, 3)
 			require.ErrorIs(t, err, c.err, name)
 			assert.Equal(t, c.want, winner.master, name)
 			assert.Equal(t, c.takes, time.Since(began), name)

@@ -55,12 +55,12 @@ func Parse(a endpoint.Access, log *slog.Logger) (*Server, error) {
 	if s.options.TLS.Unverified {
 		log.Warn("the certificate of Redis is not verified, because of ssl_cert_reqs=none")
 	}
-	silence()
+	disableLibraryLog()
 	return s, nil
 }
 
 // silence keeps the client from writing to standard error, in a format of its own.
-var silence = sync.OnceFunc(logging.Disable) //nolint:gochecknoglobals // so is the client's logger
+var disableLibraryLog = sync.OnceFunc(logging.Disable) //nolint:gochecknoglobals // so is the client's logger
 
 func (s *Server) parseURL() (err error) {
 	if s.URL, err = endpoint.ParseURL(s.options.URL); err != nil {
@@ -68,7 +68,7 @@ func (s *Server) parseURL() (err error) {
 	}
 	scheme, mode, _ := strings.Cut(s.URL.Scheme, "+")
 	s.mode = mode
-	var hosts []string // a Cluster and a Sentinel name their nodes by address
+	var hosts []string // Cluster and Sentinel refer to nodes by IP address, so remember the names for TLS
 	for _, address := range s.URL.Addresses("6379") {
 		if host, _, _ := net.SplitHostPort(address); net.ParseIP(host) == nil {
 			hosts = append(hosts, host)
@@ -138,7 +138,7 @@ func (s *Server) Client(ctx context.Context, connections int) (redis.UniversalCl
 		if err != nil {
 			return nil, err
 		}
-		o.Addrs = []string{winner.sentinel} // of several, the client would wait for a silent one
+		o.Addrs = []string{winner.sentinel} // given several, the client would wait for one that does not respond
 		o.MasterName = sentinels.master
 		o.SentinelUsername, o.SentinelPassword = s.sentinelCredentials()
 		return redis.NewFailoverClient(o.Failover()), nil

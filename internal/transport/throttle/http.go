@@ -15,37 +15,37 @@ const maxRefusal = 16 << 10
 type Transport struct {
 	Next http.RoundTripper
 	// Words, if set, mark a server error that means the same.
-	Words string
+	BusyText string
 }
 
 // RoundTrip implements http.RoundTripper.
 func (t Transport) RoundTrip(r *http.Request) (response *http.Response, err error) {
 	Repeat(r.Context(), func() (bool, time.Duration) {
 		response, err = t.Next.RoundTrip(r) //nolint:bodyclose // refuses or the caller closes it
-		if err != nil || !t.refuses(response) {
+		if err != nil || !t.isBusy(response) {
 			return false, 0
 		}
 		seconds, _ := strconv.ParseUint(response.Header.Get("Retry-After"), 10, 16)
-		r = rewound(r)
+		r = cloneForRetry(r)
 		return r != nil, time.Duration(seconds) * time.Second
 	})
 	return response, err
 }
 
 // refuses frees the connection of a response that it reads, and leaves it a copy of the body.
-func (t Transport) refuses(r *http.Response) bool {
+func (t Transport) isBusy(r *http.Response) bool {
 	tooMany := r.StatusCode == http.StatusTooManyRequests
-	if !tooMany && (t.Words == "" || r.StatusCode < http.StatusInternalServerError) {
+	if !tooMany && (t.BusyText == "" || r.StatusCode < http.StatusInternalServerError) {
 		return false
 	}
 	text, _ := io.ReadAll(io.LimitReader(r.Body, maxRefusal)) // the status is enough for the caller
 	_ = r.Body.Close()
 	r.Body = io.NopCloser(bytes.NewReader(text))
-	return tooMany || bytes.Contains(text, []byte(t.Words))
+	return tooMany || bytes.Contains(text, []byte(t.BusyText))
 }
 
 // rewound returns a request that can be sent again, or nil.
-func rewound(r *http.Request) *http.Request {
+func cloneForRetry(r *http.Request) *http.Request {
 	if r.Body == nil {
 		return r
 	}

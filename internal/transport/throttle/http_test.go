@@ -54,7 +54,7 @@ func TestTransport_RepeatsOnlyWhatWasThrottled(t *testing.T) {
 			defer cancel()
 			request, err := http.NewRequestWithContext(ctx, http.MethodPut, "/", strings.NewReader("sent"))
 			require.NoError(t, err)
-			response, err := Transport{Next: &c.server, Words: "rate limit"}.RoundTrip(request)
+			response, err := Transport{Next: &c.server, BusyText: "rate limit"}.RoundTrip(request)
 			require.NoError(t, err)
 			defer response.Body.Close()
 			text, err := io.ReadAll(response.Body)

@@ -27,7 +27,7 @@ func Repeat(ctx context.Context, try func() (refused bool, asked time.Duration))
 	for unasked := usualPause; ; unasked = min(2*unasked, longest) {
 		refused, asked := try()
 		pause := min(cmp.Or(asked, unasked), longest)
-		if !refused || time.Until(deadline) < 2*pause { // the caller gets the refusal, and not a timeout
+		if !refused || time.Until(deadline) < 2*pause {
 			return
 		}
 		select {

@@ -53,7 +53,7 @@ func (s *service) start(ctx context.Context, i int) {
 	sending := webhook.Options{Elector: seat, Transport: s.receivers}
 	r.Coordinator = coordinator.New(coordinator.Options{
 		Store: r.connection, Elector: seat, Limits: model.DefaultLimits(),
-		Rules: rules.Rules{Config: s.config, Sending: sending.Sending()},
+		Rules: rules.Rules{Config: s.config, Sending: sending.NotifySettings()},
 	})
 	r.hooks = webhook.New(r, sending)
 	s.mu.Lock()
@@ -109,7 +109,7 @@ func (s *service) leader(overBus bool) (*replica, int) {
 func (s *service) request(ctx context.Context, overBus bool, send func(context.Context, *replica) error) error {
 	ctx, cancel := context.WithTimeout(ctx, 3*time.Second)
 	defer cancel()
-	for ; ctx.Err() == nil; elector.Pause(ctx, 200*time.Millisecond) {
+	for ; ctx.Err() == nil; elector.Sleep(ctx, 200*time.Millisecond) {
 		if r, _ := s.leader(overBus); r != nil {
 			if err := send(ctx, r); !errors.Is(err, model.ErrNotLeading) {
 				return err
@@ -126,6 +126,6 @@ func (s *service) insist(ctx context.Context, overBus bool, send func(context.Co
 		if ctx.Err() != nil || !errors.Is(err, errNoLeader) && !errors.Is(err, model.ErrUnavailable) {
 			return err
 		}
-		elector.Pause(ctx, time.Second)
+		elector.Sleep(ctx, time.Second)
 	}
 }

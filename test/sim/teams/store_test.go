@@ -48,7 +48,7 @@ var errKilled = errors.New("the process is gone")
 // call makes one round trip. The store acts halfway, so a caller that gives up may still have had its effect.
 func (c *connection) call(ctx context.Context, act func() error) error {
 	oneWay := time.Duration(c.delay.Load()) / 2
-	elector.Pause(ctx, oneWay)
+	elector.Sleep(ctx, oneWay)
 	if c.killed.Load() {
 		return errKilled
 	}
@@ -61,7 +61,7 @@ func (c *connection) call(ctx context.Context, act func() error) error {
 	}
 	err := act()
 	c.mu.Unlock()
-	elector.Pause(ctx, oneWay)
+	elector.Sleep(ctx, oneWay)
 	return errors.Join(err, context.Cause(ctx))
 }
 

@@ -70,7 +70,7 @@ func (d *day) upgrade(_ context.Context, dice dice) {
 }
 
 func (d *day) keepFailingOver(ctx context.Context, dice dice) {
-	for every := dice.seconds(1, 25); ctx.Err() == nil; elector.Pause(ctx, every) {
+	for every := dice.seconds(1, 25); ctx.Err() == nil; elector.Sleep(ctx, every) {
 		d.failOver(ctx, dice)
 	}
 }
@@ -108,7 +108,7 @@ func (d *day) busyNeighbour(ctx context.Context, _ dice) {
 }
 
 func (d *day) refuseCallers(ctx context.Context, dice dice) {
-	for every := dice.seconds(1, 20); ctx.Err() == nil; elector.Pause(ctx, every) {
+	for every := dice.seconds(1, 20); ctx.Err() == nil; elector.Sleep(ctx, every) {
 		if r, _ := d.service.leader(false); r != nil {
 			r.CallerRefused()
 		}
@@ -117,9 +117,9 @@ func (d *day) refuseCallers(ctx context.Context, dice dice) {
 
 // breakBus keeps the bus down, or lets it come back for moments.
 func (d *day) breakBus(ctx context.Context, dice dice) {
-	for down := oneOf(dice, time.Hour, dice.seconds(2, 40)); ctx.Err() == nil; elector.Pause(ctx, dice.seconds(1, 5)) {
+	for down := oneOf(dice, time.Hour, dice.seconds(2, 40)); ctx.Err() == nil; elector.Sleep(ctx, dice.seconds(1, 5)) {
 		d.service.setBusDown(true)
-		elector.Pause(ctx, down)
+		elector.Sleep(ctx, down)
 		d.service.setBusDown(false)
 	}
 }

@@ -21,7 +21,7 @@ type glance struct {
 
 // watchRollouts looks at each surface every few seconds, and checks that they agree.
 func (d *day) watchRollouts(ctx context.Context) {
-	for ; ctx.Err() == nil; elector.Pause(ctx, 4*time.Second) {
+	for ; ctx.Err() == nil; elector.Sleep(ctx, 4*time.Second) {
 		synctest.Wait() // so that all reads see the same state
 		leader, _ := d.service.leader(false)
 		if leader == nil {
@@ -59,7 +59,7 @@ func (d *day) compareSurfaces(reader *query.Reader, record *query.RolloutRecord)
 	}
 	mustSayIt := record.Outlook == model.OutlookFailing || record.Active && !board.Health.Level.NeedsPerson()
 	says := []string{board.Health.Reason}
-	for _, trouble := range board.Health.Troubles {
+	for _, trouble := range board.Health.Problems {
 		says = append(says, trouble.Cause)
 	}
 	if mustSayIt && !strings.Contains(strings.Join(says, "\n"), sentence) {

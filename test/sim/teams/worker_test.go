@@ -66,7 +66,7 @@ func (d *day) launch(slot int, boot time.Duration) *worker {
 	ctx, exit := context.WithCancel(d.t.Context())
 	w.exit = exit
 	d.running.Go(func() {
-		for ; ctx.Err() == nil; elector.Pause(ctx, d.Timeout/3) {
+		for ; ctx.Err() == nil; elector.Sleep(ctx, d.Timeout/3) {
 			w.beat(ctx)
 		}
 	})

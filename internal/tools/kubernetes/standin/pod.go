@@ -49,9 +49,10 @@ func (p *pod) run(ctx context.Context) {
 	defer p.ended.Store(true)
 	p.nodes.check(ctx, os.MkdirAll(p.dir, 0o750))
 	p.report(ctx, func() {})
-	succeeded := p.until(ctx, func() error { return p.mountVolumes(ctx) })
+	succeeded := p.retryUntilSuccess(ctx, func() error { return p.mountVolumes(ctx) })
 	for _, c := range p.Spec.InitContainers {
-		succeeded = succeeded && p.until(ctx, func() error { return p.runContainer(ctx, &c, &core.ContainerStatus{}) })
+		succeeded = succeeded &&
+			p.retryUntilSuccess(ctx, func() error { return p.runContainer(ctx, &c, &core.ContainerStatus{}) })
 	}
 	if succeeded {
 		p.report(ctx, func() { p.phase = core.PodRunning })
@@ -81,7 +82,7 @@ func (p *pod) runContainers(ctx context.Context) (succeeded bool) {
 	results := make([]bool, len(p.Spec.Containers))
 	for i := range p.Spec.Containers {
 		running.Go(func() {
-			results[i] = p.until(ctx, func() error {
+			results[i] = p.retryUntilSuccess(ctx, func() error {
 				err := p.runContainer(ctx, &p.Spec.Containers[i], &p.containers[i])
 				if err == nil && p.Spec.RestartPolicy == core.RestartPolicyAlways {
 					return os.ErrProcessDone
@@ -95,7 +96,7 @@ func (p *pod) runContainers(ctx context.Context) (succeeded bool) {
 }
 
 // until repeats a step each second until it succeeds, or the pod ends.
-func (p *pod) until(ctx context.Context, step func() error) (succeeded bool) {
+func (p *pod) retryUntilSuccess(ctx context.Context, step func() error) (succeeded bool) {
 	for {
 		err := step()
 		if err == nil {

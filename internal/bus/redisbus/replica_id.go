@@ -10,17 +10,17 @@ import (
 )
 
 // A Redis channel has no headers, so a replica puts its process id into the first key of its messages' bodies.
-const mark = `{"coordsvc_replica":`
+const replicaIDPrefix = `{"coordsvc_replica":`
 
 // marked returns the body of an outgoing message, which is a JSON object with at least one key.
-func marked(m *bus.Message) []byte {
-	body, _ := jsontext.AppendQuote([]byte(mark), m.Headers[bus.HeaderReplica]) // an identity is valid UTF-8
+func bodyWithReplicaID(m *bus.Message) []byte {
+	body, _ := jsontext.AppendQuote([]byte(replicaIDPrefix), m.Headers[bus.HeaderReplica]) // an identity is valid UTF-8
 	body = append(body, ',')
 	return append(body, m.Body[1:]...)
 }
 
-func markOf(body string) (run string, found bool) {
-	rest, found := strings.CutPrefix(body, mark)
+func replicaIDOf(body string) (run string, found bool) {
+	rest, found := strings.CutPrefix(body, replicaIDPrefix)
 	if !found {
 		return "", false
 	}

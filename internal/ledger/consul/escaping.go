@@ -17,7 +17,7 @@ import (
 
 // respelled is the family of the second spelling. A released version does not know it, and so refuses to lead with a
 // part of the records.
-const respelled = "respelled/"
+const escapedPrefix = "respelled/"
 
 // tombstone is the value of a key's flags.
 const tombstone = 1
@@ -34,29 +34,29 @@ func isRejected(key string) bool {
 }
 
 // respell can be reversed, because url.PathEscape leaves no comma in a key, and never escapes a dot.
-func respell(name string) string {
-	return respelled + strings.ReplaceAll(strings.ReplaceAll(name, ".", "%2E"), "%", ",")
+func escapeName(name string) string {
+	return escapedPrefix + strings.ReplaceAll(strings.ReplaceAll(name, ".", "%2E"), "%", ",")
 }
 
 // recordName returns the ledger's name for a key in either spelling.
 func (s *Store) recordName(key string) string {
 	name := strings.TrimPrefix(key, s.opts.Prefix+records)
-	if name, is := strings.CutPrefix(name, respelled); is {
+	if name, is := strings.CutPrefix(name, escapedPrefix); is {
 		return strings.ReplaceAll(strings.ReplaceAll(name, ",", "%"), "%2E", ".")
 	}
 	return name
 }
 
-func (s *Store) isRespelled(key string) bool {
-	return strings.HasPrefix(key, s.opts.Prefix+records+respelled)
+func (s *Store) isEscaped(key string) bool {
+	return strings.HasPrefix(key, s.opts.Prefix+records+escapedPrefix)
 }
 
 // Respells reports whether the second spelling is in use.
-func (s *Store) Respells() bool { return s.respells.Load() }
+func (s *Store) EscapesKeys() bool { return s.escapesKeys.Load() }
 
 // beginRespelling takes all keys that Consul has.
-func (s *Store) beginRespelling(keys []string) {
-	s.respells.Store(true)
+func (s *Store) startEscaping(keys []string) {
+	s.escapesKeys.Store(true)
 	s.leftovers = map[string]bool{}
 	for _, key := range keys {
 		if isRejected(key) {
@@ -69,8 +69,8 @@ func (s *Store) beginRespelling(keys []string) {
 func (s *Store) operation(name string, value []byte) *api.KVTxnOp {
 	plain := s.opts.Prefix + records + name
 	op := &api.KVTxnOp{Verb: api.KVSet, Key: plain, Value: value}
-	if s.Respells() && isRejected(plain) {
-		op.Key = s.opts.Prefix + records + respell(name)
+	if s.EscapesKeys() && isRejected(plain) {
+		op.Key = s.opts.Prefix + records + escapeName(name)
 	}
 	switch {
 	case value != nil:

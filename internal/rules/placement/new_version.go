@@ -9,49 +9,49 @@ import (
 )
 
 // judgeVersion applies the newest bad run to the group's rollout.
-func (o *ownership) judgeVersion(untestedConfig bool) {
+func (o *placementUpdate) judgeVersion(untestedConfig bool) {
 	r := o.d.Rollouts.Current(o.Group)
 	// A config that has never worked says nothing about the version.
 	if r == nil || untestedConfig {
 		return
 	}
 	step := o.d.Checkpoints.Get(o.Name()).Step()
-	outage := o.Judge(r.ForJudgement(), failures.Evidence{
-		AnyOld: o.d.Peers.AnyOld(r), Reshaped: step != nil && step.ReshapedIn == r.Number,
+	outage := o.Judge(r.ForFailureRules(), failures.Evidence{
+		AnyOld: o.d.Peers.AnyOnOldVersion(r), Reshaped: step != nil && step.ReshapedIn == r.Number,
 		HasStepped: step != nil && r.HasStepped, LastSuccess: o.d.LastSuccess(r),
 	})
 	if outage {
-		noteOutage(o.d, r)
+		recordOutage(o.d, r)
 	}
 }
 
 // noteOutage queues the subscriptions with recent marks, at most once a second: every streak of the group may call it.
-func noteOutage(d *state.Draft, old *state.Rollout) {
+func recordOutage(d *state.Draft, old *state.Rollout) {
 	if d.Now.Sub(old.OutageAt) < time.Second {
 		return
 	}
 	r := *old
 	r.OutageAt = d.Now.UTC()
 	d.PutRollout(&r)
-	enqueueMarked(d, &r, d.Now.Add(-failures.SameCause))
+	enqueueFailedOnNewVersion(d, &r, d.Now.Add(-failures.SameCauseWindow))
 }
 
 // enqueueMarked queues the subscriptions whose newest mark is from the given time or later.
-func enqueueMarked(d *state.Draft, r *state.Rollout, from time.Time) {
-	for x := range d.Placements.WithMarks(r, failures.Marked, from) {
+func enqueueFailedOnNewVersion(d *state.Draft, r *state.Rollout, from time.Time) {
+	for x := range d.Placements.WithVersionFailures(r, failures.Marked, from) {
 		d.EnqueuePlacement(x.Name())
 	}
 }
 
 // awaitsTry reports whether a marked subscription works on an old version, and may leave it.
-func awaitsTry(x *state.Placement) bool {
+func awaitsNewVersionRetry(x *state.Placement) bool {
 	// It must work on the old version first, or the next failure would prove nothing.
-	return x.Standing().BackOnOld() && x.Streak == 0 && x.PinnedTo == ""
+	return x.FailureStatus().BackOnOldVersion() && x.Streak == 0 && x.PinnedTo == ""
 }
 
 // tryNewVersion moves such a subscription to the new version. That run either clears its marks, or adds one.
-func (o *ownership) tryNewVersion() {
-	if !awaitsTry(o.Placement) || !o.PrepareAfter.IsZero() {
+func (o *placementUpdate) tryNewVersion() {
+	if !awaitsNewVersionRetry(o.Placement) || !o.PrepareAfter.IsZero() {
 		return
 	}
 	r := o.d.Rollouts.Current(o.Group)
@@ -59,21 +59,21 @@ func (o *ownership) tryNewVersion() {
 	var wait time.Duration
 	// Only the probe tries the new version, because the others would give the same result.
 	if probe := o.d.Probe(r); probe != nil && probe.Subscription != o.Subscription {
-		wait = o.Marks.ProbeWait(probe.Marks, r.ProbedAt)
+		wait = o.VersionFailures.ProbeWait(probe.VersionFailures, r.ProbedAt)
 	}
 	if wait > 0 {
 		then = "It tries the new version again, or sooner if " + r.Probe + " works there."
 	}
-	tryAt := o.Standing().TryAt(o.d.Placements.AnyMarks(r, failures.Failing), r.UndoneAt)
+	tryAt := o.FailureStatus().RetryNewVersionAt(o.d.Placements.AnyVersionFailures(r, failures.Failing), r.UndoneAt)
 	if o.waitsUntil(tryAt.Add(wait), then) {
 		return
 	}
-	to := o.best(choice.ToTry)
+	to := o.bestWorker(choice.ToTry)
 	if to == nil {
 		o.Waiting = true
 		return
 	}
-	o.moveTo(o.noteChoice(to, state.ForTry), "it tries the new version again")
+	o.moveTo(o.recordChoice(to, state.ForTry), "it tries the new version again")
 	if r.Probe == "" {
 		probed := *r
 		probed.Probe = o.Subscription
@@ -82,7 +82,7 @@ func (o *ownership) tryNewVersion() {
 }
 
 // followProbe lets the marked subscriptions try the new version when their probe no longer counts against it.
-func followProbe(d *state.Draft, group string) {
+func releaseProbe(d *state.Draft, group string) {
 	old := d.Rollouts.Current(group)
 	if old == nil || old.Probe == "" || d.Probe(old) != nil {
 		return
@@ -91,5 +91,5 @@ func followProbe(d *state.Draft, group string) {
 	r.Probe = ""
 	r.ProbedAt = d.Now.UTC()
 	d.PutRollout(&r)
-	enqueueMarked(d, &r, time.Time{})
+	enqueueFailedOnNewVersion(d, &r, time.Time{})
 }

@@ -48,7 +48,7 @@ func connectionLimit(forwards bool) int {
 }
 
 // admission applies the limit to one server.
-type admission struct {
+type connLimiter struct {
 	basePath    string
 	limit       func() int
 	outOfMemory func() bool
@@ -57,14 +57,14 @@ type admission struct {
 	// refused is called when a caller, which may be a worker, could not get in.
 	refused func()
 
-	open    connections
+	open    connTracker
 	callers cluster.Inbounds
 }
 
 type surplusKey struct{}
 
 // admit makes a server apply the limit, and returns the listener that it must use.
-func admit(server *http.Server, listener net.Listener, a *admission) net.Listener {
+func limitConnections(server *http.Server, listener net.Listener, a *connLimiter) net.Listener {
 	server.ConnContext = a.accepted
 	server.ConnState = a.changed
 	server.Handler = a.refuseSurplus(server.Handler)
@@ -72,36 +72,36 @@ func admit(server *http.Server, listener net.Listener, a *admission) net.Listene
 }
 
 // accepted makes room for a new connection, or marks it as surplus.
-func (a *admission) accepted(ctx context.Context, c net.Conn) context.Context {
-	if a.outOfMemory() { // close it without a refusal, which would pause crash detection
-		a.open.closeWaiting(a.open.len(), idleAfter)
+func (a *connLimiter) accepted(ctx context.Context, c net.Conn) context.Context {
+	if a.outOfMemory() { // do not count this as a rejection, which would pause crash detection
+		a.open.closeIdle(a.open.len(), idleAfter)
 		<-time.After(acceptEvery)
 	}
 	limit := a.limit()
-	a.open.closeWaiting(limit, idleAfter)
+	a.open.closeIdle(limit, idleAfter)
 	open := a.open.add(c)
 	if open > limit+maxSurplus {
-		a.open.closeWaiting(open, 0)
+		a.open.closeIdle(open, 0)
 		a.refused()
 	}
-	return context.WithValue(a.callers.Accepted(ctx, c), surplusKey{}, open > limit)
+	return context.WithValue(a.callers.ConnContext(ctx, c), surplusKey{}, open > limit)
 }
 
-func (a *admission) changed(c net.Conn, state http.ConnState) {
+func (a *connLimiter) changed(c net.Conn, state http.ConnState) {
 	if state == http.StateHijacked && 100*a.open.len() > lifelinesUpTo*a.limit() {
 		_ = c.Close() // the goroutine that watches it notices, and ends
 	}
 	a.open.changed(c, state)
-	a.callers.Changed(c, state)
+	a.callers.ConnState(c, state)
 }
 
 // outOfFiles handles a connection that could not be accepted, as after the limit was lowered.
-func (a *admission) outOfFiles() {
+func (a *connLimiter) outOfFiles() {
 	a.refused()
-	a.open.closeWaiting(a.limit(), idleAfter)
+	a.open.closeIdle(a.limit(), idleAfter)
 }
 
-func (a *admission) refuseSurplus(next http.Handler) http.Handler {
+func (a *connLimiter) refuseSurplus(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if surplus, _ := r.Context().Value(surplusKey{}).(bool); !surplus {
 			next.ServeHTTP(w, r)
@@ -116,7 +116,7 @@ func (a *admission) refuseSurplus(next http.Handler) http.Handler {
 			next.ServeHTTP(w, r)
 			return
 		}
-		if !strings.HasSuffix(r.URL.Path, cluster.LifelinePath) { // its worker's heartbeats do get in
+		if !strings.HasSuffix(r.URL.Path, cluster.LifelinePath) {
 			a.refused()
 		}
 		const detail = "Nothing was done: this replica has as many connections as its limit of open files allows."

@@ -12,10 +12,10 @@ import (
 )
 
 // reason is why a delivery is sent now.
-type reason int
+type attemptReason int
 
 const (
-	scheduled reason = iota
+	scheduled attemptReason = iota
 	// extra is an early attempt at an endpoint that works.
 	extra
 	// probe is an early attempt that finds out whether an endpoint works again.
@@ -31,14 +31,14 @@ const (
 	// maxPassed bounds the search past the deliveries that are under way, or wait for one that is.
 	maxPassed = 4 * MaxConcurrency
 	// freshFor is how long a rejection counts as the receiver's present behaviour.
-	freshFor = 2 * time.Second
+	rejectionFreshFor = 2 * time.Second
 )
 
 // turn is the sender's next step for a webhook: an attempt of a delivery, or a delay of it.
-type turn struct {
+type sendStep struct {
 	*state.Delivery
 
-	reason reason
+	reason attemptReason
 	// holdUntil is set if the delivery is not sent now, but must wait for an earlier one.
 	holdUntil time.Time
 	// overtaken has the ids of the earlier deliveries that it passes.
@@ -47,7 +47,7 @@ type turn struct {
 
 // scheduler chooses a webhook's next step at one point in time.
 type scheduler struct {
-	*endpoint
+	*endpointState
 
 	v   *state.State
 	w   *state.Webhook
@@ -63,25 +63,27 @@ type scheduler struct {
 }
 
 // next returns the first of these that is due: what an operator waits for, alarms, crashes, and then the oldest.
-func (c *scheduler) next() *turn {
-	for d := range c.v.Deliveries.Manual(c.w.ID) {
+func (c *scheduler) next() *sendStep {
+	for d := range c.v.Deliveries.ManualRetries(c.w.ID) {
 		if !c.busy[d.ID] && (c.w.Enabled || d.Test) {
-			return &turn{Delivery: d}
+			return &sendStep{Delivery: d}
 		}
 	}
 	if !c.w.Enabled || c.waitFor(c.pausedUntil) {
 		return nil
 	}
 	c.listMissed()
-	for _, find := range []func() *turn{
+	for _, find := range []func() *sendStep{
 		c.nextMessage,
-		func() *turn { return c.nextOf(c.v.Unsent.OfRank(c.w.ID, state.RankAlarm), state.RankAlarm) },
-		func() *turn { return c.nextMissed(missedOpen) },
-		func() *turn { return c.nextOf(c.v.Unsent.OfRank(c.w.ID, state.RankCrash), state.RankCrash) },
-		func() *turn { return c.nextMissed(missedUrgent) },
-		func() *turn { return c.nextMissed(missedOther) },
-		func() *turn { return c.nextOf(c.v.Unsent.ForWebhook(c.w.ID), state.RankOrdinary, state.RankRoutine) },
-		func() *turn { return c.nextMissed(missedRejected) },
+		func() *sendStep { return c.nextOf(c.v.Unsent.OfRank(c.w.ID, state.RankAlarm), state.RankAlarm) },
+		func() *sendStep { return c.nextMissed(missedOpen) },
+		func() *sendStep { return c.nextOf(c.v.Unsent.OfRank(c.w.ID, state.RankCrash), state.RankCrash) },
+		func() *sendStep { return c.nextMissed(missedUrgent) },
+		func() *sendStep { return c.nextMissed(missedOther) },
+		func() *sendStep {
+			return c.nextOf(c.v.Unsent.ForWebhook(c.w.ID), state.RankOrdinary, state.RankRoutine)
+		},
+		func() *sendStep { return c.nextMissed(missedRejected) },
 		c.nextProbe,
 	} {
 		if t := find(); t != nil {
@@ -106,7 +108,7 @@ func (c *scheduler) wakeAt(at time.Time) {
 
 // nextOf returns the turn that has been due longest, among some unsent events and the retries of some ranks. It leaves
 // the messages about alarms to nextMessage.
-func (c *scheduler) nextOf(unsent iter.Seq[string], ranks ...state.Rank) (next *turn) {
+func (c *scheduler) nextOf(unsent iter.Seq[string], ranks ...state.Rank) (next *sendStep) {
 	var due time.Time
 	passed := 0
 	offer := func(d *state.Delivery) bool {
@@ -138,21 +140,21 @@ func (c *scheduler) nextOf(unsent iter.Seq[string], ranks ...state.Rank) (next *
 
 // inOrder returns a delivery's turn, or that of an earlier one which must arrive first. It returns nil while one of
 // them is under way.
-func (c *scheduler) inOrder(d *state.Delivery, why reason) *turn {
+func (c *scheduler) inOrder(d *state.Delivery, why attemptReason) *sendStep {
 	const maxSkipped = 8 // so that a long queue about one orphan costs little
 	if c.busy[d.ID] || c.isBeingOvertaken(d) || c.skipped[d.OrderKey] >= maxSkipped {
 		return nil
 	}
 	earlier, complete := notify.Predecessors(c.v, d)
-	first := c.obstacle(d, earlier, complete)
+	first := c.blockingDelivery(d, earlier, complete)
 	if first == nil {
-		t := &turn{Delivery: d, reason: why}
+		t := &sendStep{Delivery: d, reason: why}
 		for _, one := range earlier {
 			t.overtaken = append(t.overtaken, one.ID)
 		}
 		return t
 	}
-	switch again := c.triedAgainAt(first); {
+	switch again := c.retryBlockerAt(first); {
 	case c.busy[first.ID]:
 		if c.skipped == nil {
 			c.skipped = map[string]int{}
@@ -164,7 +166,7 @@ func (c *scheduler) inOrder(d *state.Delivery, why reason) *turn {
 	case !c.waitFor(again):
 		return c.inOrder(first, extra)
 	case why == scheduled:
-		return &turn{Delivery: d, holdUntil: again}
+		return &sendStep{Delivery: d, holdUntil: again}
 	}
 	return nil
 }
@@ -180,23 +182,23 @@ func (c *scheduler) isBeingOvertaken(d *state.Delivery) bool {
 }
 
 // triedAgainAt returns when to retry a delivery for which a later one is waiting.
-func (c *scheduler) triedAgainAt(d *state.Delivery) time.Time {
+func (c *scheduler) retryBlockerAt(d *state.Delivery) time.Time {
 	switch {
 	case c.hasMissed(d):
 		return model.Earlier(d.NextAttemptAt, c.extraAllowedAt(d))
-	case c.isRejected(d): // to learn whether that is still so
+	case c.isRejected(d): // retry to learn whether the receiver still rejects it
 		return model.Earlier(d.NextAttemptAt, model.Later(c.extraAllowedAt(d), d.Attempts[0].At.Add(overtakeAfter)))
 	}
 	return d.NextAttemptAt
 }
 
 func (c *scheduler) extraAllowedAt(d *state.Delivery) time.Time {
-	return model.Later(d.ExtraAt.Add(extraEvery), c.askedFor(d))
+	return model.Later(d.ExtraAt.Add(extraEvery), c.retryAfterOf(d))
 }
 
 // askedFor returns the time that the receiver's Retry-After has set for a delivery, or an earlier one. A new URL ends
 // the webhook's pause, and with it each delivery's.
-func (c *scheduler) askedFor(d *state.Delivery) time.Time {
+func (c *scheduler) retryAfterOf(d *state.Delivery) time.Time {
 	last := d.LastAttempt()
 	return model.Earlier(last.At.Add(last.RetryAfter), model.Later(last.At, c.w.PausedUntil))
 }
@@ -216,7 +218,7 @@ func (c *scheduler) isRejected(d *state.Delivery) bool {
 // obstacle returns the earlier delivery for which d must wait, or nil. It may pass those that the receiver keeps
 // rejecting. The last of them must have been rejected just now, because an outage can look the same, and may have
 // ended. The same rule has applied to that attempt, so the freshness carries through the whole chain.
-func (c *scheduler) obstacle(d *state.Delivery, earlier []*state.Delivery, complete bool) *state.Delivery {
+func (c *scheduler) blockingDelivery(d *state.Delivery, earlier []*state.Delivery, complete bool) *state.Delivery {
 	if len(earlier) == 0 {
 		return nil
 	}
@@ -229,7 +231,7 @@ func (c *scheduler) obstacle(d *state.Delivery, earlier []*state.Delivery, compl
 	previous := earlier[len(earlier)-1]
 	last := previous.LastAttempt()
 	endedAt := model.Later(last.At.Add(last.Duration), c.pausedUntil)
-	if last.At.After(d.LastAttempt().At) && c.now.Sub(endedAt) < freshFor {
+	if last.At.After(d.LastAttempt().At) && c.now.Sub(endedAt) < rejectionFreshFor {
 		return nil
 	}
 	return previous

@@ -26,16 +26,16 @@ import (
 const idKeys = "instance_id target_instance_id source_instance_id incarnation identity group subscription"
 
 // withoutHabits rewrites a well-formed value for a Go type. It leaves what it does not know to the decoder's errors.
-func withoutHabits(value jsontext.Value, into reflect.Type, isName bool) jsontext.Value {
+func normaliseValue(value jsontext.Value, into reflect.Type, isName bool) jsontext.Value {
 	switch kind := into.Kind(); {
 	case kind == reflect.Pointer:
-		return withoutHabits(value, into.Elem(), isName)
+		return normaliseValue(value, into.Elem(), isName)
 	case kind == reflect.String && isName && isLiteral(value):
 		return slices.Concat([]byte(`"`), value, []byte(`"`))
 	case kind == reflect.Struct, kind == reflect.Map:
-		return objectWithoutHabits(value, into)
+		return normaliseObject(value, into)
 	case kind == reflect.Slice && into != reflect.TypeFor[jsontext.Value]():
-		return listWithoutHabits(value, into.Elem())
+		return normaliseList(value, into.Elem())
 	}
 	return value
 }
@@ -49,7 +49,7 @@ func isEmptyList(value jsontext.Value) bool {
 	return value.Kind() == '[' && len(bytes.TrimSpace(value[1:len(value)-1])) == 0
 }
 
-func objectWithoutHabits(value jsontext.Value, into reflect.Type) jsontext.Value {
+func normaliseObject(value jsontext.Value, into reflect.Type) jsontext.Value {
 	if isEmptyList(value) {
 		return jsontext.Value("{}")
 	}
@@ -60,11 +60,11 @@ func objectWithoutHabits(value jsontext.Value, into reflect.Type) jsontext.Value
 	for _, m := range membersOf(value) {
 		switch {
 		case into.Kind() == reflect.Struct:
-			m.value = fieldWithoutHabits(m, formOf(into).fields[m.key])
+			m.value = normaliseField(m, structKeysOf(into).fields[m.key])
 		case into.Elem().Kind() == reflect.String && m.value.Kind() == 'n':
 			continue
 		default:
-			m.value = withoutHabits(m.value, into.Elem(), true)
+			m.value = normaliseValue(m.value, into.Elem(), true)
 		}
 		rewritten = append(rewritten, slices.Concat(m.quotedKey, []byte(":"), m.value))
 	}
@@ -72,17 +72,17 @@ func objectWithoutHabits(value jsontext.Value, into reflect.Type) jsontext.Value
 }
 
 // fieldWithoutHabits takes a nil type for an unknown key.
-func fieldWithoutHabits(m member, into reflect.Type) jsontext.Value {
+func normaliseField(m member, into reflect.Type) jsontext.Value {
 	switch {
 	case into == nil:
 		return m.value
 	case m.key == "metadata" && isEmptyList(m.value): // its Go type is raw JSON
 		return jsontext.Value("{}")
 	}
-	return withoutHabits(m.value, into, slices.Contains(strings.Fields(idKeys), m.key))
+	return normaliseValue(m.value, into, slices.Contains(strings.Fields(idKeys), m.key))
 }
 
-func listWithoutHabits(value jsontext.Value, element reflect.Type) jsontext.Value {
+func normaliseList(value jsontext.Value, element reflect.Type) jsontext.Value {
 	var items []member
 	switch kind := value.Kind(); {
 	case kind == '[', kind == '{':
@@ -100,7 +100,7 @@ func listWithoutHabits(value jsontext.Value, element reflect.Type) jsontext.Valu
 		if value.Kind() == '{' && (!isIndex(item.key) || isLiteral(item.value)) {
 			return value // {"3": true} and {"3": 1} may be sets of names
 		}
-		rewritten = append(rewritten, withoutHabits(item.value, element, true))
+		rewritten = append(rewritten, normaliseValue(item.value, element, true))
 	}
 	return enclose("[", rewritten, "]")
 }
@@ -126,7 +126,7 @@ func membersOf(value jsontext.Value) (all []member) {
 		part, _ := dec.ReadValue()
 		return part.Clone()
 	}
-	_ = Elements(dec, func() error {
+	_ = ForEachElement(dec, func() error {
 		var m member
 		if value.Kind() == '{' {
 			m.quotedKey = read()

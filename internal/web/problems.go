@@ -11,15 +11,15 @@ import (
 )
 
 // troubledShown limits the groups whose problems a page lists, and troublesShown the rows for each group.
-const troubledShown, troublesShown = 5, 6
+const problemGroupsShown, problemsShown = 5, 6
 
 // attention is the table of what does not work, with causes and remedies. It is nil without rows.
-func attention(rows []views.Row, notes ...node) node {
+func attentionPanel(rows []views.Row, notes ...node) node {
 	if len(rows) == 0 {
 		return nil
 	}
 	return &panel{views.Panel{
-		ID: "verdict", Title: say("Needs attention"), Rows: rows, Notes: notes,
+		ID: "verdict", Title: textf("Needs attention"), Rows: rows, Notes: notes,
 		Columns: []views.Column{
 			{Name: "What", Width: views.WidthEvents},
 			{Name: "Status", Width: views.WidthState},
@@ -39,34 +39,34 @@ func withCommands(advice string) node {
 }
 
 // worstTroubles renders the table "Needs attention" for the worst of some groups.
-func (p *screen) worstTroubles(groups []query.GroupSummary, withPaused bool) node {
+func (p *screen) worstProblems(groups []query.GroupSummary, withPaused bool) node {
 	several := len(groups) > 1
 	groups = slices.DeleteFunc(worstFirst(groups), func(g query.GroupSummary) bool {
 		return g.Health.Level == health.Fine && (!withPaused || g.Subscriptions.Paused == 0)
 	})
 	var rows []views.Row
 	var notes []node
-	for _, g := range listOf(groups, troubledShown).Items {
+	for _, g := range listOf(groups, problemGroupsShown).Items {
 		causes := slices.DeleteFunc(p.Reader.Causes(g.Group), func(c query.Cause) bool {
 			return !withPaused && c.State == health.Paused
 		})
-		shown := each(listOf(causes, troublesShown).Items, func(c query.Cause) views.Row {
-			return p.troubleRow(&c, nil)
+		shown := each(listOf(causes, problemsShown).Items, func(c query.Cause) views.Row {
+			return p.problemRow(&c, nil)
 		})
-		orphans := pick(p.isOverview, nil, p.orphanTroubles(g.Group, &g.Health)) // the overview has a panel for them
-		for _, r := range slices.Concat(orphans, shown, p.checkpointTroubles(g.Group, &g.Health)) {
-			r.Cells[0] = all(r.Cells[0], when(several, below(name(g.Group))))
+		orphans := pick(p.isOverview, nil, p.orphanProblemRows(g.Group, &g.Health)) // the overview has a panel for them
+		for _, r := range slices.Concat(orphans, shown, p.checkpointProblemRows(g.Group, &g.Health)) {
+			r.Cells[0] = all(r.Cells[0], when(several, subline(name(g.Group))))
 			rows = append(rows, r)
 		}
 		notes = append(notes, p.linkTo(p.groupView(g.Group),
-			plural(max(len(causes)-troublesShown, 0), "1 more cause in {}", "{} more causes in {}", g.Group)))
+			plural(max(len(causes)-problemsShown, 0), "1 more cause in {}", "{} more causes in {}", g.Group)))
 	}
-	return attention(rows, append(notes,
-		plural(max(len(groups)-troubledShown, 0), "1 more group is left out.", "{} more groups are left out."))...)
+	return attentionPanel(rows, append(notes,
+		plural(max(len(groups)-problemGroupsShown, 0), "1 more group is left out.", "{} more groups are left out."))...)
 }
 
 // troubleRow is one row for all subscriptions with one cause. Its remedies act on them all.
-func (p *screen) troubleRow(t *query.Cause, advice node) views.Row {
+func (p *screen) problemRow(t *query.Cause, advice node) views.Row {
 	x := &t.First[0]
 	var subject string
 	var what, cause node
@@ -77,17 +77,17 @@ func (p *screen) troubleRow(t *query.Cause, advice node) views.Row {
 		cause = p.cause(x)
 		remedies = p.remediesOf(x)
 	} else {
-		subject = counted(len(t.Names), "", "subscriptions")
+		subject = countNoun(len(t.Names), "", "subscriptions")
 		first := each(t.First, func(x query.Placement) string { return x.Subscription })
 		linked := func(id string) node { return p.subscriptionLink(x.Group, id) }
-		what = all(span("name", subject), below(few(first, len(t.Names), len(first), linked)))
+		what = all(span("name", subject), subline(firstFew(first, len(t.Names), len(first), linked)))
 		cause = p.sharedCause(t)
-		remedies = p.remedies(x, paramGroup, x.Group, paramState, string(t.State), paramCause, t.Kind)
+		remedies = p.remedyLinks(x, paramGroup, x.Group, paramState, string(t.State), paramCause, t.Kind)
 	}
 	s := x.Status
 	s.Since = t.Since
 	s.NeedsPerson = t.NeedsPerson
-	help := when(t.NeedsPerson, below(views.Help(p.BasePath, string(t.State))))
+	help := when(t.NeedsPerson, subline(views.Help(p.BasePath, string(t.State))))
 	r := row(elementID("t", x.Group, string(t.State), t.Kind), what, p.state(&s),
 		all(cause, advice), all(rowActions(remedies, subject), help))
 	r.Key = stateStatus(&s).Key
@@ -99,31 +99,31 @@ func (p *screen) troubleRow(t *query.Cause, advice node) views.Row {
 // them.
 func (p *screen) sharedCause(t *query.Cause) node {
 	if x := &t.First[0]; t.Kind != query.OtherCauses {
-		return all(name(x.Status.Cause), below(say("{}: {}", x.Subscription, p.circumstances(x))))
+		return all(name(x.Status.Cause), subline(textf("{}: {}", x.Subscription, p.causeDetails(x))))
 	}
 	return all("Other causes, such as:", join("", each(t.First, func(x query.Placement) node {
-		return below(say("{}: {}", x.Subscription, x.Status.Cause))
+		return subline(textf("{}: {}", x.Subscription, x.Status.Cause))
 	})))
 }
 
 // orphanTroubles has the row for undeclared work that is orphaned, or whose workers keep crashing.
-func (p *screen) orphanTroubles(group string, h *health.Group) (rows []views.Row) {
+func (p *screen) orphanProblemRows(group string, h *health.Group) (rows []views.Row) {
 	g, _ := p.counts(group)
-	for _, t := range h.Troubles {
+	for _, t := range h.Problems {
 		if t.Event != model.EventSubscriptionOrphaned {
 			continue
 		}
-		label, section := capital(model.WordWithoutWorker), "orphaned"
-		remedies := p.action("Dismiss", "dismiss", paramGroup, group, paramWork, workStill, paramAll, "1")
+		label, section := capitalise(model.WordWithoutWorker), "orphaned"
+		remedies := p.actionLink("Dismiss", "dismiss", paramGroup, group, paramWork, workStill, paramAll, "1")
 		if g.InCrashLoops > 0 {
-			label, section = capital(model.WordCrashLoop), "crash-loop"
+			label, section = capitalise(model.WordCrashLoop), "crash-loop"
 			remedies = nil
 		}
-		subject := counted(t.Count, "subscription", "subscriptions")
+		subject := countNoun(t.Count, "subscription", "subscriptions")
 		r := row(elementID("t", group, "orphaned"), p.linkTo(p.at("/subscriptions", paramGroup, group), subject),
-			all(views.Badge(status(toneAlarm, label)), below(say("for {}", p.age(t.Since)))),
-			all(name(t.Cause), below(withCommands(t.Advice))),
-			all(rowActions(remedies, subject), below(views.Help(p.BasePath, section))))
+			all(views.Badge(status(toneAlarm, label)), subline(textf("for {}", p.age(t.Since)))),
+			all(name(t.Cause), subline(withCommands(t.Advice))),
+			all(rowActions(remedies, subject), subline(views.Help(p.BasePath, section))))
 		r.Key = toneAlarm
 		r.Urgent = true
 		rows = append(rows, r)
@@ -132,16 +132,23 @@ func (p *screen) orphanTroubles(group string, h *health.Group) (rows []views.Row
 }
 
 // checkpointTroubles are the rows for subscriptions that run, but have lost their progress or cannot store it.
-func (p *screen) checkpointTroubles(group string, h *health.Group) (rows []views.Row) {
-	for _, t := range h.Troubles {
+func (p *screen) checkpointProblemRows(group string, h *health.Group) (rows []views.Row) {
+	for _, t := range h.Problems {
 		if t.Event != model.EventSubscriptionRewound && t.Event != model.EventSubscriptionUnsaved {
 			continue
 		}
 		kind := strings.TrimPrefix(string(t.Event), "subscription.")
 		events := p.at("/events", paramGroup, group, paramType, string(t.Event))
-		r := row(elementID("t", group, kind), p.linkTo(events, counted(t.Count, "checkpoint", "checkpoints")),
-			all(views.Badge(status(toneAlarm, capital(kind))), below(say("for {}", p.age(t.Since)))), name(t.Cause),
-			views.Help(p.BasePath, kind))
+		r := row(
+			elementID("t", group, kind),
+			p.linkTo(events, countNoun(t.Count, "checkpoint", "checkpoints")),
+			all(
+				views.Badge(status(toneAlarm, capitalise(kind))),
+				subline(textf("for {}", p.age(t.Since))),
+			),
+			name(t.Cause),
+			views.Help(p.BasePath, kind),
+		)
 		r.Urgent = true
 		rows = append(rows, r)
 	}

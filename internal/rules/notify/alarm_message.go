@@ -22,12 +22,12 @@ func AlarmKeyOf(w *state.Webhook, t model.EventType, group string) state.AlarmKe
 
 // joinWaiting reports whether a message about a topic waits. If that message has failed, it gets a fresh schedule, as a
 // message of its own would have.
-func joinWaiting(d *state.Draft, webhook string, alarmKey state.AlarmKey) (joined bool) {
+func mergeIntoQueuedMessage(d *state.Draft, webhook string, alarmKey state.AlarmKey) (joined bool) {
 	if alarmKey.IsZero() {
 		return false
 	}
-	old := d.Deliveries.About(webhook, alarmKey, state.DeliveryPending)
-	if old != nil && old.Reminder { // the event's own message replaces it
+	old := d.Deliveries.MessageAbout(webhook, alarmKey, state.DeliveryPending)
+	if old != nil && old.Reminder { // the new event's message replaces the reminder
 		d.ForgetDelivery(old.ID)
 		old = nil
 	}
@@ -44,11 +44,11 @@ func joinWaiting(d *state.Draft, webhook string, alarmKey state.AlarmKey) (joine
 }
 
 // replaceMessage makes a new message about a topic the only one that says whether a second incident is open.
-func replaceMessage(d *state.Draft, sent *state.Delivery) {
+func clearEarlierEscalation(d *state.Draft, sent *state.Delivery) {
 	if sent.AlarmKey.IsZero() {
 		return
 	}
-	if last := d.Deliveries.About(sent.WebhookID, sent.AlarmKey, state.DeliveryDelivered); last != nil &&
+	if last := d.Deliveries.MessageAbout(sent.WebhookID, sent.AlarmKey, state.DeliveryDelivered); last != nil &&
 		last.Escalated {
 		earlier := *last
 		earlier.Escalated = false
@@ -58,7 +58,7 @@ func replaceMessage(d *state.Draft, sent *state.Delivery) {
 
 // followUp queues another message if the alarm has changed while one was under way. Those events have joined it too
 // late. Otherwise it queues the reminder, if the webhook wants one.
-func followUp(d *state.Draft, sent *state.Delivery) {
+func queueFollowUp(d *state.Draft, sent *state.Delivery) {
 	alarmKey := sent.AlarmKey
 	if alarmKey.IsZero() {
 		return
@@ -66,15 +66,15 @@ func followUp(d *state.Draft, sent *state.Delivery) {
 	next := &state.Delivery{
 		ID: DeliveryID(sent.ID, sent.WebhookID), WebhookID: sent.WebhookID, AlarmKey: alarmKey, At: sent.At,
 		EventID: sent.EventID, EventType: sent.EventType, EventTimestamp: sent.EventTimestamp, Event: sent.Event,
-		Order: sent.Order, CreatedAt: d.Now.UTC(), NextAttemptAt: d.Now.UTC(),
+		QueueOrder: sent.QueueOrder, CreatedAt: d.Now.UTC(), NextAttemptAt: d.Now.UTC(),
 	}
 	switch every := d.Webhooks.Get(sent.WebhookID).RemindEvery; {
 	case AlarmOf(alarmKey.Alarm).Open(&d.State, alarmKey.Group) != sent.Told, sent.Told > 0 && hasNews(d, sent):
-		if !joinWaiting(d, sent.WebhookID, alarmKey) {
+		if !mergeIntoQueuedMessage(d, sent.WebhookID, alarmKey) {
 			d.PutDelivery(next)
 		}
 	case every > 0 && sent.Told > 0 && !d.HasUnsent(sent.WebhookID, alarmKey) &&
-		d.Deliveries.About(sent.WebhookID, alarmKey, state.DeliveryPending) == nil:
+		d.Deliveries.MessageAbout(sent.WebhookID, alarmKey, state.DeliveryPending) == nil:
 		next.Reminder = true
 		next.NextAttemptAt = next.NextAttemptAt.Add(every)
 		d.PutDelivery(next)

@@ -11,17 +11,17 @@ import (
 )
 
 // Live delivers the messages of one connection that the broker will not send again.
-type Live struct {
+type Dispatcher struct {
 	core     *Core
 	receiver Receiver
 	lanes    *Lanes
-	commits  *Commits
+	commits  *ShutdownQueue
 }
 
 // NewLive returns a Live that delivers no heartbeat until Run. It reports backlogs to outages.
-func (c *Core) NewLive(r Receiver, outages *Outages) *Live {
+func (c *Core) NewDispatcher(r Receiver, outages *Outages) *Dispatcher {
 	warnings := &rate.Sometimes{Interval: time.Minute}
-	return &Live{core: c, receiver: r, commits: c.NewCommits(r), lanes: NewLanes(LaneOptions{
+	return &Dispatcher{core: c, receiver: r, commits: c.NewShutdownQueue(r), lanes: NewLanes(LaneOptions{
 		MaxAge: c.options.HeartbeatTimeout, BacklogAfter: c.options.BacklogAfter, OnBacklog: outages.setBacklog,
 		OnDrop: func() { c.Counts.Dropped.Add(1) },
 		OnFlood: func(sender string) {
@@ -34,20 +34,20 @@ func (c *Core) NewLive(r Receiver, outages *Outages) *Live {
 }
 
 // Run delivers until ctx ends.
-func (l *Live) Run(ctx context.Context) {
+func (l *Dispatcher) Run(ctx context.Context) {
 	l.lanes.Run(ctx)
 	l.commits.Wait()
 }
 
 // Take queues an opened message. If the message is rejected, it calls refuse, now or later, which must not block.
-func (l *Live) Take(ctx context.Context, m *Message, refuse func(reason error)) {
+func (l *Dispatcher) Dispatch(ctx context.Context, m *Message, refuse func(reason error)) {
 	done := func(err error) {
 		if isPoison(err) {
 			refuse(err)
 		}
 	}
 	if m.Topic == model.TopicShutdown {
-		l.commits.Take(ctx, m, done)
+		l.commits.Enqueue(ctx, m, done)
 		return
 	}
 	if l.core.isEcho(m) {
@@ -55,7 +55,7 @@ func (l *Live) Take(ctx context.Context, m *Message, refuse func(reason error)) 
 	}
 	in, err := l.core.read(m)
 	if err != nil {
-		l.core.noteRefusal(ctx, l.receiver, m, err)
+		l.core.reportInvalid(ctx, l.receiver, m, err)
 		refuse(err)
 		return
 	}

@@ -18,7 +18,7 @@ const pageTimeout = 30 * time.Second
 
 // Link keeps one client of an engine, and replaces it after a failure. That one rule covers a silent connection, a node
 // without a quorum, a former primary, and rotated secrets.
-type Link[C io.Closer] struct {
+type Connection[C io.Closer] struct {
 	// IsBusy reports whether an error of the engine means "try again".
 	IsBusy func(error) bool
 
@@ -33,8 +33,8 @@ type Link[C io.Closer] struct {
 }
 
 // NewLink connects at the first call. connect gets a growing number, so that it can try the nodes in turn.
-func NewLink[C io.Closer](name string, o *Options, connect func(context.Context, int) (C, error)) *Link[C] {
-	return &Link[C]{
+func NewConnection[C io.Closer](name string, o *Options, connect func(context.Context, int) (C, error)) *Connection[C] {
+	return &Connection[C]{
 		// After half a lease, a leader still has time to renew through another node.
 		name: name, timeout: o.Lease / 2, connect: connect, connecting: make(chan struct{}, 1),
 		IsBusy: func(error) bool { return false },
@@ -42,23 +42,27 @@ func NewLink[C io.Closer](name string, o *Options, connect func(context.Context,
 }
 
 // Do makes a call. Its error is ledger.ErrUnavailable, unless it is ledger.ErrTooLarge or ErrUnfit.
-func (l *Link[C]) Do(ctx context.Context, call func(context.Context, C) error) error {
-	return l.within(ctx, l.timeout, call)
+func (l *Connection[C]) Do(ctx context.Context, call func(context.Context, C) error) error {
+	return l.doWithTimeout(ctx, l.timeout, call)
 }
 
 // Page is Do for a part of a load.
-func (l *Link[C]) Page(ctx context.Context, call func(context.Context, C) error) error {
-	return l.within(ctx, pageTimeout, call)
+func (l *Connection[C]) DoPage(ctx context.Context, call func(context.Context, C) error) error {
+	return l.doWithTimeout(ctx, pageTimeout, call)
 }
 
-func (l *Link[C]) within(caller context.Context, limit time.Duration, call func(context.Context, C) error) error {
+func (l *Connection[C]) doWithTimeout(
+	caller context.Context,
+	limit time.Duration,
+	call func(context.Context, C) error,
+) error {
 	ctx, cancel := context.WithTimeoutCause(caller, limit, fmt.Errorf("no answer within %v", limit))
 	defer cancel()
 	client, err := l.current(ctx)
 	if err == nil {
 		err = throttle.Call(ctx, l.IsBusy, func() error { return call(ctx, *client) })
 	}
-	if err == nil || errors.Is(err, ledger.ErrTooLarge) || errors.Is(err, ErrUnfit) {
+	if err == nil || errors.Is(err, ledger.ErrTooLarge) || errors.Is(err, ErrUnsafeServer) {
 		return err
 	}
 	if caller.Err() == nil {
@@ -67,7 +71,7 @@ func (l *Link[C]) within(caller context.Context, limit time.Duration, call func(
 	return fmt.Errorf("%w: %s: %w", ledger.ErrUnavailable, l.name, cmp.Or(context.Cause(ctx), err))
 }
 
-func (l *Link[C]) current(ctx context.Context) (*C, error) {
+func (l *Connection[C]) current(ctx context.Context) (*C, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
@@ -89,11 +93,11 @@ func (l *Link[C]) current(ctx context.Context) (*C, error) {
 	return &client, nil
 }
 
-func (l *Link[C]) drop(client *C) {
+func (l *Connection[C]) drop(client *C) {
 	if client != nil && l.client.CompareAndSwap(client, nil) {
 		_ = (*client).Close() // nothing is left to do with a client that fails to close
 	}
 }
 
 // Close implements a part of Engine.
-func (l *Link[C]) Close() { l.drop(l.client.Load()) }
+func (l *Connection[C]) Close() { l.drop(l.client.Load()) }

@@ -88,7 +88,7 @@ func TestOperation_RespellsOnlyWhatConsulRejects(t *testing.T) {
 			next := p.open()
 			_, _, err := next.Load(t.Context(), p.term())
 			require.NoError(t, err)
-			assert.Equal(t, validates, ledger.Respells(next), "store check asks this")
+			assert.Equal(t, validates, ledger.EscapesKeys(next), "store check asks this")
 			for key := range writes {
 				if !validates || !isInvalid(p.prefix+records+key) {
 					assert.Contains(t, stored, key)
@@ -114,7 +114,7 @@ func TestLoad_RecordsSurviveAnUpgradeToAConsulThatRejectsTheirKeys(t *testing.T)
 		want := map[string][]byte{kept: {1}, changed: {2}, "peer/plain": {1}, "other/plain": {1}}
 		found, _ := p.lead()
 		assert.Equal(t, want, found)
-		assert.NotContains(t, p.storedKeys(), respell(brief), "only a leftover needs a tombstone")
+		assert.NotContains(t, p.storedKeys(), escapeName(brief), "only a leftover needs a tombstone")
 
 		p.way.validates.Store(false) // the next leader's agent is not upgraded yet
 		_, write = p.lead()

@@ -12,7 +12,7 @@ import (
 )
 
 // witness has the newest entries that a replica has seen in the engine, so that it can detect a rollback.
-type witness struct {
+type observations struct {
 	ledger.RollbackDetector
 
 	mu sync.Mutex
@@ -23,22 +23,22 @@ type witness struct {
 }
 
 // see notes a head, and returns the highest values so far.
-func (w *witness) see(h head) (entry, number uint64) {
+func (w *observations) observeHead(h head) (entry, number uint64) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.number = max(w.number, h.Number)
-	return w.Saw(h.Entry), w.number
+	return w.Observe(h.Entry), w.number
 }
 
 // Caution implements ledger.Cautious.
-func (w *witness) Caution() string {
+func (w *observations) Caution() string {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return w.caution
 }
 
 // Fill implements ledger.Cautious.
-func (w *witness) Fill() model.Fill {
+func (w *observations) Fill() model.Fill {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return w.fill
@@ -56,9 +56,9 @@ type view struct {
 }
 
 // look reads the engine, and compares it with what this replica has seen.
-func (s *Store) look(ctx context.Context) (v view, err error) {
-	seen, number := s.see(head{})
-	if v.Snapshot, err = s.engine.Look(ctx); err != nil {
+func (s *Store) readAndCompare(ctx context.Context) (v view, err error) {
+	seen, number := s.observeHead(head{})
+	if v.Snapshot, err = s.engine.ReadState(ctx); err != nil {
 		return view{}, err
 	}
 	if err := json.Unmarshal([]byte(v.Head), &v.head); err != nil && v.Head != "" {
@@ -66,13 +66,13 @@ func (s *Store) look(ctx context.Context) (v view, err error) {
 	}
 	h := ledger.History{Entry: v.head.Entry, Began: v.head.Began, Resumed: v.head.Resumed, ResumedAt: v.head.ResumedAt}
 	h.Missed, _ = strconv.ParseUint(v.Missed, 10, 64)
-	missed, err := s.Compare(h, seen, func() error { return s.engine.NoteMissed(ctx, strconv.FormatUint(seen, 10)) })
+	missed, err := s.Compare(h, seen, func() error { return s.engine.SetMissed(ctx, strconv.FormatUint(seen, 10)) })
 	if err != nil {
 		return view{}, err
 	}
 	v.highest = max(number, missed, v.head.Number)
 	v.lost = v.head.Number < seen
-	s.see(v.head)
+	s.observeHead(v.head)
 
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -156,7 +156,7 @@ func TestGoodAt_AReceiverThatRejectsItsProbesStillGetsTheRest(t *testing.T) {
 func TestObstacle_AnEndThatOnlyMetAnOutageIsNotOvertaken(t *testing.T) {
 	t.Parallel()
 	// The last probe decides what is sent first: the old beginning again, or its end if that probe is still fresh.
-	for _, sinceProbe := range []time.Duration{10 * freshFor, freshFor / 2} {
+	for _, sinceProbe := range []time.Duration{10 * rejectionFreshFor, rejectionFreshFor / 2} {
 		withProgram(t, nil, func(t *testing.T, p *program) {
 			p.answers(http.StatusInternalServerError)
 			about := func(kind model.EventType) {

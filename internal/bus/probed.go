@@ -23,12 +23,12 @@ const (
 
 // Checked is the Adapter for a broker that does not report its troubles. It calls Conn.Check again and again. A failed
 // check is an outage, so an outage is known within half of the shortest heartbeat timeout.
-type Checked struct {
+type ProbedBus struct {
 	*Core
 
 	dial Dial
 	// kept has the streams or topics that may have shutdown notifications.
-	kept []string
+	durableSources []string
 	// eachSecond limits the warnings about poison.
 	eachSecond rate.Sometimes
 
@@ -41,14 +41,14 @@ type Checked struct {
 }
 
 // NewChecked needs options that have their defaults. kind is also the messaging system of its spans.
-func NewChecked(o Options, kind string, broker *endpoint.URL, dial Dial) (*Checked, error) {
+func NewProbedBus(o Options, kind string, broker *endpoint.URL, dial Dial) (*ProbedBus, error) {
 	for _, b := range o.Bindings {
 		if o.Topics()[b.Source] != "" {
 			return nil, fmt.Errorf("%q names a reserved topic, which needs no binding", b.String())
 		}
 	}
-	b := &Checked{
-		dial: dial, kept: append(o.BoundSources(), o.Name(model.TopicShutdown)), lost: ErrNotYet,
+	b := &ProbedBus{
+		dial: dial, durableSources: append(o.BoundSources(), o.Name(model.TopicShutdown)), lost: ErrNotYet,
 		eachSecond: rate.Sometimes{First: 10, Interval: time.Second}, unread: map[string]error{},
 	}
 	b.Core = NewCore(o, Broker{
@@ -63,15 +63,15 @@ func NewChecked(o Options, kind string, broker *endpoint.URL, dial Dial) (*Check
 }
 
 // Run implements Adapter.
-func (b *Checked) Run(ctx context.Context, r Receiver) error {
-	return b.RunOnce(r, func(outages *Outages) {
+func (b *ProbedBus) Run(ctx context.Context, r Receiver) error {
+	return b.RunExclusive(r, func(outages *Outages) {
 		lose := func(reason error) {
 			if ctx.Err() != nil {
 				reason = ErrStopped
 				outages.End()
 			}
 			b.setConn(nil, reason)
-			outages.Gone(reason)
+			outages.Disconnected(reason)
 		}
 		b.Reconnect(ctx, func(ctx context.Context) (bool, error) { return b.consume(ctx, r, outages, lose) }, lose)
 	})
@@ -79,29 +79,29 @@ func (b *Checked) Run(ctx context.Context, r Receiver) error {
 
 // consume reads from one connection until it fails. It calls lose before it closes the connection, because closing may
 // take long.
-func (b *Checked) consume(ctx context.Context, r Receiver, outages *Outages, lose func(error)) (bool, error) {
+func (b *ProbedBus) consume(ctx context.Context, r Receiver, outages *Outages, lose func(error)) (bool, error) {
 	conn, err := b.connect(ctx)
 	if err != nil {
 		return false, err
 	}
 	ctx, fail := context.WithCancelCause(ctx)
 	var tasks sync.WaitGroup
-	live := b.NewLive(r, outages)
+	live := b.NewDispatcher(r, outages)
 	tasks.Go(func() { live.Run(ctx) })
 	tasks.Go(func() { fail(conn.Live(ctx, func(m *Message, kept bool) { b.take(ctx, live, m, kept) })) })
 	err = b.check(ctx, conn)
 	worked := err == nil
 	if worked {
 		b.DropHeartbeats()
-		outages.Consuming()
+		outages.Connected()
 		b.setConn(conn, nil)
 		tasks.Go(func() { b.publishHeartbeats(ctx, conn) })
-		for _, source := range b.kept {
-			tasks.Go(func() { b.readKept(ctx, r, conn, source) })
+		for _, source := range b.durableSources {
+			tasks.Go(func() { b.readDurable(ctx, r, conn, source) })
 		}
 	}
 	for err == nil {
-		Pause(ctx, b.options.BacklogAfter/2)
+		SleepWithJitter(ctx, b.options.BacklogAfter/2)
 		err = b.check(ctx, conn)
 	}
 	fail(err)
@@ -111,7 +111,7 @@ func (b *Checked) consume(ctx context.Context, r Receiver, outages *Outages, los
 	return worked, err
 }
 
-func (b *Checked) connect(ctx context.Context) (Conn, error) {
+func (b *ProbedBus) connect(ctx context.Context) (Conn, error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, dialLimit, fmt.Errorf("no answer within %v", dialLimit))
 	defer cancel()
 	conn, err := b.dial(ctx)
@@ -121,7 +121,7 @@ func (b *Checked) connect(ctx context.Context) (Conn, error) {
 	return conn, nil
 }
 
-func (b *Checked) check(ctx context.Context, conn Conn) error {
+func (b *ProbedBus) check(ctx context.Context, conn Conn) error {
 	limit := b.options.BacklogAfter
 	ctx, cancel := context.WithTimeoutCause(ctx, limit,
 		fmt.Errorf("%s did not answer, or its messages were not read, within %v", b.broker.Address, limit))
@@ -129,18 +129,18 @@ func (b *Checked) check(ctx context.Context, conn Conn) error {
 	return Await(ctx, func() error { return conn.Check(ctx) })
 }
 
-func (b *Checked) take(ctx context.Context, live *Live, m *Message, kept bool) {
+func (b *ProbedBus) take(ctx context.Context, live *Dispatcher, m *Message, kept bool) {
 	m.Open()
 	switch {
 	case m.Topic == "":
 		b.Ignore(m)
 	case m.Topic != model.TopicShutdown || !kept:
-		live.Take(ctx, m, func(reason error) { b.refuse(m, reason) })
+		live.Dispatch(ctx, m, func(reason error) { b.logInvalid(m, reason) })
 	}
 }
 
 // refuse logs an unreadable message. Redis and Kafka need no dead-letter queue, because the message stays in their log.
-func (b *Checked) refuse(m *Message, reason error) {
+func (b *ProbedBus) logInvalid(m *Message, reason error) {
 	if m.Position == "" {
 		b.Counts.PoisonLost.Add(1)
 	} else {
@@ -151,31 +151,31 @@ func (b *Checked) refuse(m *Message, reason error) {
 	})
 }
 
-func (b *Checked) setConn(conn Conn, lost error) {
+func (b *ProbedBus) setConn(conn Conn, lost error) {
 	b.update(func() {
 		b.conn = conn
 		b.lost = lost
 	})
 }
 
-func (b *Checked) update(change func()) {
+func (b *ProbedBus) update(change func()) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	change()
 	problem := b.lost
-	for _, source := range b.kept {
+	for _, source := range b.durableSources {
 		problem = cmp.Or(problem, b.unread[source])
 	}
 	b.SetProblem(problem)
 }
 
-func (b *Checked) canSend() bool {
+func (b *ProbedBus) canSend() bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return b.conn != nil
 }
 
-func (b *Checked) send(ctx context.Context, m *Message) error {
+func (b *ProbedBus) send(ctx context.Context, m *Message) error {
 	b.mu.Lock()
 	conn, lost := b.conn, b.lost
 	b.mu.Unlock()
@@ -193,7 +193,7 @@ func (b *Checked) send(ctx context.Context, m *Message) error {
 	})
 }
 
-func (b *Checked) publishHeartbeats(ctx context.Context, conn Conn) {
+func (b *ProbedBus) publishHeartbeats(ctx context.Context, conn Conn) {
 	for {
 		select {
 		case m := <-b.heartbeats:

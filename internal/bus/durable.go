@@ -11,15 +11,15 @@ import (
 
 const (
 	// storeEvery is how often a position is stored without a shutdown notification. A broker may expire or lose it.
-	storeEvery = 10 * time.Second
+	savePositionEvery = 10 * time.Second
 	// commitWait is how long reading pauses for open commits. The position is stored only while there are none.
-	commitWait = 100 * time.Millisecond
+	drainWait = 100 * time.Millisecond
 )
 
 // readKept commits a source's shutdown notifications until ctx ends. Its failure makes the bus unready, but is no
 // outage: heartbeats still arrive, so crashes can be detected.
-func (b *Checked) readKept(ctx context.Context, r Receiver, conn Conn, source string) {
-	retry := b.retries()
+func (b *ProbedBus) readDurable(ctx context.Context, r Receiver, conn Conn, source string) {
+	retry := b.newBackOff()
 	report := func(problem error) {
 		if ctx.Err() == nil {
 			b.update(func() { b.unread[source] = problem })
@@ -28,19 +28,21 @@ func (b *Checked) readKept(ctx context.Context, r Receiver, conn Conn, source st
 	for ctx.Err() == nil {
 		cursor, err := conn.Open(ctx, source)
 		if err == nil {
-			err = b.follow(ctx, b.NewCommits(r), cursor, func(unstored error) {
+			err = b.readCursor(ctx, b.NewShutdownQueue(r), cursor, func(unstored error) {
 				retry.Reset()
 				report(unstored)
 			})
 		}
 		report(fmt.Errorf("shutdown notifications in %s are not read: %w", source, err))
-		Pause(ctx, retry.NextBackOff())
+		SleepWithJitter(ctx, retry.NextBackOff())
 	}
 }
 
-// follow reads a source until that fails. After each read it calls worked, with an error if the position could not be
-// stored.
-func (b *Checked) follow(ctx context.Context, commits *Commits, cursor Cursor, worked func(unstored error)) error {
+// readCursor reads a source until a read fails. After each read it calls worked, with an error if the position could
+// not be saved.
+func (b *ProbedBus) readCursor(
+	ctx context.Context, commits *ShutdownQueue, cursor Cursor, worked func(unstored error),
+) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cursor.Close()
 	defer commits.Wait()
@@ -49,9 +51,9 @@ func (b *Checked) follow(ctx context.Context, commits *Commits, cursor Cursor, w
 	var unstored error
 	for {
 		// An offer also ends with ctx, and is then not committed.
-		if !time.Now().Before(storeAt) && commits.EndWithin(ctx, commitWait) && ctx.Err() == nil {
+		if !time.Now().Before(storeAt) && commits.DrainWithin(ctx, drainWait) && ctx.Err() == nil {
 			unstored = b.store(ctx, cursor)
-			storeAt = time.Now().Add(storeEvery)
+			storeAt = time.Now().Add(savePositionEvery)
 		}
 		messages, err := cursor.Next(ctx)
 		if err != nil {
@@ -63,16 +65,16 @@ func (b *Checked) follow(ctx context.Context, commits *Commits, cursor Cursor, w
 				continue
 			}
 			storeAt = time.Time{}
-			commits.Take(ctx, m, func(refusal error) {
+			commits.Enqueue(ctx, m, func(refusal error) {
 				if refusal != nil {
-					b.refuse(m, refusal)
+					b.logInvalid(m, refusal)
 				}
 			})
 		}
 	}
 }
 
-func (b *Checked) store(ctx context.Context, cursor Cursor) error {
+func (b *ProbedBus) store(ctx context.Context, cursor Cursor) error {
 	if err := cursor.Store(ctx); err != nil {
 		return fmt.Errorf("the position of group %s is not stored, so shutdown notifications may be read twice: %w",
 			b.options.ConsumerGroup(), err)

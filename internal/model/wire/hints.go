@@ -11,7 +11,7 @@ import (
 // The parser says what is wrong at a byte. These functions add what the sender's author should change.
 
 // syntaxRemedy continues the error about a body that is not JSON from an offset on.
-func syntaxRemedy(data []byte, offset int64) string {
+func syntaxHint(data []byte, offset int64) string {
 	body := bytes.TrimSpace(data)
 	switch {
 	case !utf8.Valid(data):
@@ -29,7 +29,7 @@ func syntaxRemedy(data []byte, offset int64) string {
 }
 
 // typeRemedy continues the error about a value of the wrong kind. The pointer is "" for the whole body.
-func typeRemedy(at jsontext.Pointer, want, got jsontext.Kind) string {
+func typeHint(at jsontext.Pointer, want, got jsontext.Kind) string {
 	switch key := at.LastToken(); {
 	case at == "" && got == '"':
 		return "; it is encoded as JSON twice, so encode it only once"

@@ -9,9 +9,9 @@ import (
 const (
 	// pauseAfter is the gap between two ticks that means that the process was paused. A request that has waited less is
 	// still current.
-	pauseAfter = time.Second
+	minFreezeGap = time.Second
 	// backlog is how long after a pause a replica still reads requests that had queued up.
-	backlog = 250 * time.Millisecond
+	freezeBacklogWindow = 250 * time.Millisecond
 )
 
 // freezeDetector detects that this process was frozen, swapped out or suspended.
@@ -23,7 +23,7 @@ type freezeDetector struct {
 }
 
 func (p *freezeDetector) run(ctx context.Context) {
-	for ticks := time.Tick(pauseAfter / 10); ; {
+	for ticks := time.Tick(minFreezeGap / 10); ; {
 		select {
 		case <-ctx.Done():
 			return
@@ -35,19 +35,21 @@ func (p *freezeDetector) run(ctx context.Context) {
 
 func (p *freezeDetector) tick() {
 	now := int64(time.Since(p.began))
-	if last := p.ticked.Load(); last != 0 && now-last > int64(pauseAfter) {
-		p.woke.Store(now) // before ticked, or another goroutine would see neither the gap nor its end
+	if last := p.ticked.Load(); last != 0 && now-last > int64(minFreezeGap) {
+		p.woke.Store(now) // store this before ticked, so that other goroutines see either the gap or its end
 	}
 	p.ticked.Store(now)
 }
 
 // since reports whether a pause ended after an instant.
-func (p *freezeDetector) since(at time.Time) bool {
-	if int64(time.Since(p.began))-p.ticked.Load() > int64(pauseAfter) {
+func (p *freezeDetector) frozeSince(at time.Time) bool {
+	if int64(time.Since(p.began))-p.ticked.Load() > int64(minFreezeGap) {
 		p.tick()
 	}
 	return p.woke.Load() > max(0, int64(at.Sub(p.began)))
 }
 
-// recent reports whether a request that is read now may have queued up during a pause.
-func (p *freezeDetector) recent() bool { return p.since(time.Now().Add(-backlog)) }
+// frozeRecently reports whether a request that is read now may have queued up during a freeze.
+func (p *freezeDetector) frozeRecently() bool {
+	return p.frozeSince(time.Now().Add(-freezeBacklogWindow))
+}

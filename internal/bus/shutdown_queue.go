@@ -9,11 +9,11 @@ import (
 )
 
 // maxCommits bounds the shutdown notifications of one reader that are not committed yet.
-const maxCommits = 10_000
+const maxPendingShutdowns = 10_000
 
 // Commits retries shutdown notifications until the receiver has committed or rejected them. One worker's notifications
 // keep their order, and never delay another worker's.
-type Commits struct {
+type ShutdownQueue struct {
 	core     *Core
 	receiver Receiver
 	room     *semaphore.Weighted
@@ -24,20 +24,25 @@ type Commits struct {
 }
 
 // NewCommits returns an empty Commits.
-func (c *Core) NewCommits(r Receiver) *Commits {
-	return &Commits{core: c, receiver: r, room: semaphore.NewWeighted(maxCommits), last: map[string]chan struct{}{}}
+func (c *Core) NewShutdownQueue(r Receiver) *ShutdownQueue {
+	return &ShutdownQueue{
+		core:     c,
+		receiver: r,
+		room:     semaphore.NewWeighted(maxPendingShutdowns),
+		last:     map[string]chan struct{}{},
+	}
 }
 
 // Take starts to deliver an opened message. done gets nil, or the reason for a rejection. It is not called after ctx
 // has ended.
-func (c *Commits) Take(ctx context.Context, m *Message, done func(refusal error)) {
+func (c *ShutdownQueue) Enqueue(ctx context.Context, m *Message, done func(refusal error)) {
 	if c.core.isEcho(m) {
 		done(nil)
 		return
 	}
 	in, err := c.core.read(m)
 	if err != nil {
-		c.core.noteRefusal(ctx, c.receiver, m, err)
+		c.core.reportInvalid(ctx, c.receiver, m, err)
 		done(err)
 		return
 	}
@@ -55,7 +60,7 @@ func (c *Commits) Take(ctx context.Context, m *Message, done func(refusal error)
 	}()
 }
 
-func (c *Commits) queue(peer string) (awaitTurn, endTurn func()) {
+func (c *ShutdownQueue) queue(peer string) (awaitTurn, endTurn func()) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	previous, own := c.last[peer], make(chan struct{})
@@ -76,8 +81,8 @@ func (c *Commits) queue(peer string) (awaitTurn, endTurn func()) {
 	return awaitTurn, endTurn
 }
 
-func (c *Commits) offer(ctx context.Context, m *Message, in incoming) error {
-	for retry := c.core.retries(); ctx.Err() == nil; Pause(ctx, retry.NextBackOff()) {
+func (c *ShutdownQueue) offer(ctx context.Context, m *Message, in incoming) error {
+	for retry := c.core.newBackOff(); ctx.Err() == nil; SleepWithJitter(ctx, retry.NextBackOff()) {
 		err := c.core.deliver(ctx, c.receiver, m, in)
 		if !isTemporary(err) {
 			return err
@@ -91,19 +96,19 @@ func (c *Commits) offer(ctx context.Context, m *Message, in incoming) error {
 }
 
 // EndWithin reports whether all pending notifications are done within a time.
-func (c *Commits) EndWithin(ctx context.Context, d time.Duration) bool {
+func (c *ShutdownQueue) DrainWithin(ctx context.Context, d time.Duration) bool {
 	ctx, cancel := context.WithTimeout(ctx, d)
 	defer cancel()
 	return c.await(ctx) == nil
 }
 
 // Wait waits for all pending notifications. Cancel their context first.
-func (c *Commits) Wait() { _ = c.await(context.Background()) }
+func (c *ShutdownQueue) Wait() { _ = c.await(context.Background()) }
 
-func (c *Commits) await(ctx context.Context) error {
-	err := c.room.Acquire(ctx, maxCommits)
+func (c *ShutdownQueue) await(ctx context.Context) error {
+	err := c.room.Acquire(ctx, maxPendingShutdowns)
 	if err == nil {
-		c.room.Release(maxCommits)
+		c.room.Release(maxPendingShutdowns)
 	}
 	return err
 }

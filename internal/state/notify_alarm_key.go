@@ -52,7 +52,7 @@ func (t *AlarmKey) UnmarshalJSON(text []byte) error {
 // IsZero is true for an event that is sent by itself.
 func (t AlarmKey) IsZero() bool { return t == AlarmKey{} }
 
-func (r *Unsent) topicKeys(keys *table.Keys) {
+func (r *Unsent) alarmIndexKeys(keys *table.Keys) {
 	for i, alarmKey := range r.AlarmKeys {
 		if alarmKey.IsZero() {
 			continue
@@ -64,7 +64,7 @@ func (r *Unsent) topicKeys(keys *table.Keys) {
 }
 
 // topicKeys sorts the delivered messages of a topic, the newest first.
-func (r *Delivery) topicKeys(keys *table.Keys) {
+func (r *Delivery) alarmIndexKeys(keys *table.Keys) {
 	switch {
 	case r.AlarmKey.IsZero():
 	case r.Pending():
@@ -106,14 +106,14 @@ func (t *Deliveries) WithAlarmKey(webhook string) iter.Seq[*Delivery] {
 }
 
 // About returns a webhook's pending or newest delivered message about a topic, or nil.
-func (t *Deliveries) About(webhook string, alarmKey AlarmKey, status string) *Delivery {
+func (t *Deliveries) MessageAbout(webhook string, alarmKey AlarmKey, status string) *Delivery {
 	return firstRecord(&t.Table, t.byAlarmKey, webhook, status, alarmKey.Group, string(alarmKey.Alarm))
 }
 
 // ToldOpen returns the topics whose last message to a webhook has said that their alarm is open.
-func (t *Deliveries) ToldOpen(webhook string) (topics []AlarmKey) {
+func (t *Deliveries) AlarmsReportedOpen(webhook string) (topics []AlarmKey) {
 	for key := range t.KeysUnder(t.byAlarmKey, webhook, DeliveryDelivered) {
-		if r := t.Get(LastPart(key)); r.Told > 0 && t.About(webhook, r.AlarmKey, DeliveryDelivered) == r {
+		if r := t.Get(LastPart(key)); r.Told > 0 && t.MessageAbout(webhook, r.AlarmKey, DeliveryDelivered) == r {
 			topics = append(topics, r.AlarmKey)
 		}
 	}
@@ -124,8 +124,8 @@ func (t *Deliveries) ToldOpen(webhook string) (topics []AlarmKey) {
 // alarm, from which the service knows that the receiver must be told of its end.
 func (t *Deliveries) OldestUnneeded(webhook string) *Delivery {
 	oldest, _ := t.Span(t.byAge, webhook, DeliveryDead).Last("\xff")
-	for key := range t.Span(t.byAge, webhook, DeliveryDelivered).Down("\xff") {
-		if r := t.Get(LastPart(key)); r.Told == 0 || t.About(webhook, r.AlarmKey, DeliveryDelivered) != r {
+	for key := range t.Span(t.byAge, webhook, DeliveryDelivered).Descending("\xff") {
+		if r := t.Get(LastPart(key)); r.Told == 0 || t.MessageAbout(webhook, r.AlarmKey, DeliveryDelivered) != r {
 			oldest = max(oldest, key)
 			break
 		}
@@ -136,7 +136,7 @@ func (t *Deliveries) OldestUnneeded(webhook string) *Delivery {
 // HasUnsent reports whether an event of a topic waits for its first attempt. It includes the open ledger entry.
 func (d *Draft) HasUnsent(webhook string, alarmKey AlarmKey) bool {
 	for i, to := range d.recipients {
-		if d.topics[i] == alarmKey && slices.Contains(to, webhook) {
+		if d.alarmKeys[i] == alarmKey && slices.Contains(to, webhook) {
 			return true
 		}
 	}
@@ -145,4 +145,4 @@ func (d *Draft) HasUnsent(webhook string, alarmKey AlarmKey) bool {
 }
 
 // SetAlarmKey makes the event that is being emitted stand for a topic. Only Recipients may call it.
-func (d *Draft) SetAlarmKey(alarmKey AlarmKey) { d.topics[len(d.topics)-1] = alarmKey }
+func (d *Draft) SetAlarmKey(alarmKey AlarmKey) { d.alarmKeys[len(d.alarmKeys)-1] = alarmKey }
