@@ -21,12 +21,12 @@ import (
 
 const backupFormat = "coordsvc-backup-1"
 
-// Origin names the service whose data a backup has. It is empty in a backup that version 3a8643e took.
+// Origin identifies the cluster and store from which a backup was taken. It is empty in backups from version 3a8643e.
 type Origin struct {
 	Cluster string `json:"cluster,omitempty"`
 	// Store is the kind of store, as `coordsvc store copy` names it.
 	Store string `json:"store,omitempty"`
-	// Respelled is the result of Respells for that store.
+	// Respelled is true if that store escaped some of its keys. See EscapesKeys.
 	Respelled bool `json:"respelled,omitempty"`
 }
 
@@ -35,7 +35,7 @@ type backupHeader struct {
 
 	Format  string    `json:"format"`
 	TakenAt time.Time `json:"taken_at"`
-	// Entry is the newest ledger entry whose writes the backup has.
+	// Entry is the number of the newest ledger entry that the backup includes.
 	Entry uint64 `json:"entry"`
 }
 
@@ -44,7 +44,8 @@ type backupRecord struct {
 	Value []byte `json:"value"`
 }
 
-// WriteBackup writes all records of a view. A view never changes, so the writer of the ledger goes on meanwhile.
+// WriteBackup writes all records of a state snapshot to w. A snapshot is immutable, so the ledger can keep writing
+// meanwhile.
 func WriteBackup(w io.Writer, v *state.State, origin Origin, now time.Time) error {
 	packed, err := gzip.NewWriterLevel(w, gzip.BestSpeed)
 	if err != nil {
@@ -101,19 +102,19 @@ func ReadBackup(r io.Reader) (*Backup, error) {
 // Len counts the records.
 func (b *Backup) Len() int { return len(b.records) }
 
-// Check fails if this version could not lead on the backup's records with these keys.
+// Check returns an error if this version cannot load the backup's records with these encryption keys.
 func (b *Backup) Check(keys seal.Keys) error {
 	s := state.New()
 	s.Keys = keys
 	return cmp.Or(s.Load(maps.Clone(b.records)), s.CheckFeatures())
 }
 
-// DropUnreadable removes the records that need another key, and counts them by their family.
+// DropUnreadable removes the records that these keys cannot decrypt, and returns their number for each record family.
 func (b *Backup) DropUnreadable(keys seal.Keys) map[string]int {
 	return state.DropUnreadable(b.records, keys)
 }
 
-// Load implements Store. It ends all sessions, because the backup lacks the logouts since.
+// Load implements Store. It ends all login sessions, because users may have logged out since the backup was taken.
 func (b *Backup) Load(context.Context, string) (map[string][]byte, uint64, error) {
 	records := maps.Clone(b.records)
 	state.ForgetSessions(records)
@@ -126,5 +127,5 @@ func (b *Backup) Append(context.Context, string, Entry) error { return errors.Er
 // Resumed implements Resumer.
 func (b *Backup) Resumed() uint64 { return b.entry }
 
-// Respells reports whether the store from which the backup was taken escapes some keys.
+// EscapesKeys reports whether the store from which the backup was taken escapes some keys.
 func (b *Backup) EscapesKeys() bool { return b.Respelled }

@@ -14,7 +14,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state/seal"
 )
 
-// copying is the key of a record that marks an unfinished copy.
+// copyInProgressKey is the key of a record that marks an unfinished copy.
 const copyInProgressKey = "copying"
 
 // Errors of Copy.
@@ -23,7 +23,7 @@ var (
 	ErrNotEmpty = errors.New("the target holds data")
 )
 
-// Term is a store, with the session that may write to it.
+// CopySide is the source or the target of a copy: a store, and the session that holds its leader lock.
 type CopySide struct {
 	Store   Store
 	Session string
@@ -33,9 +33,9 @@ type CopySide struct {
 	Audit *state.AuditRecord
 }
 
-// Copy makes the target hold the source's records, and returns their number. The target's next entry is above all of
-// the source. No leader begins on a target that has only a part of the records. If the source is a backup, the target's
-// checkpoints become former values.
+// Copy copies all records from one store to another, and returns their number. The target's entry numbers continue
+// above the source's. If the copy is interrupted, no leader starts on the target. If the source is a backup, the
+// target's checkpoints are kept as former values.
 func Copy(ctx context.Context, from, to CopySide, replace bool) (int, error) {
 	records, last, err := from.Store.Load(ctx, from.Session)
 	if err = cmp.Or(err, checkCopyComplete(records)); err != nil {
@@ -95,7 +95,7 @@ func Copy(ctx context.Context, from, to CopySide, replace bool) (int, error) {
 	return len(records), nil
 }
 
-// complete returns an error if the records are those of an interrupted copy.
+// checkCopyComplete returns an error if the records are those of an interrupted copy.
 func checkCopyComplete(records map[string][]byte) error {
 	if _, interrupted := records[copyInProgressKey]; interrupted {
 		return fmt.Errorf("%w: a copy into it was interrupted; run `coordsvc store copy` or `restore` again", ErrCorrupt)
@@ -103,7 +103,8 @@ func checkCopyComplete(records map[string][]byte) error {
 	return nil
 }
 
-// split cuts writes into entries that the store takes. Consul before 1.14 takes half of the usual size.
+// splitIntoEntries divides writes into entries that are small enough for the store. Consul before 1.14 accepts only
+// half of the usual size.
 func splitIntoEntries(writes map[string][]byte, to Store) (entries []map[string][]byte) {
 	records, bytes := MaxRecords/2-1, MaxBytes/2
 	if store, sized := to.(Sizer); sized && store.EntrySize() == LargeEntries {

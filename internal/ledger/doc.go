@@ -5,18 +5,18 @@
 //	                   ▲
 //	                   └── Reconcile: the effects of time and of the commands
 //
-// Invariants: the ledger exposes only stored changes. A refusal waits for the entry that it depends on. A command
-// that is refused or panics changes nothing. A response that needs no entry is given only while no other replica can
-// lead.
+// Invariants: the ledger exposes only stored changes. A command's error is returned only after the changes that caused
+// it are stored. A command that is refused or panics changes nothing. A command that changes nothing succeeds only
+// while no other replica can be the leader.
 //
 // An entry that cannot be stored ends the term. The draft is discarded, and the next leader reloads the store. While
 // the store does not answer, the writer retries the same entry. Callers may give up, and readers keep the last view.
 //
-// It does not know what a peer is.
+// The package knows nothing about workers or subscriptions.
 //
 // # Reasons
 //
-// The embedded store, PostgreSQL and Redis take entries of 1,000 records, ten times what fits into Consul's
+// The embedded store, PostgreSQL and Redis accept entries of 1,000 records, ten times what fits into Consul's
 // transaction, so that a rollout rewrites each worker's record less often. Larger entries would delay the changes of
 // other groups. A time limit for each entry would only help during a large sync, and would slow down that sync and
 // large rollouts.

@@ -5,26 +5,26 @@ import (
 	"time"
 )
 
-// queue holds the commands that wait for the writer. Lanes take turns, so that a backlog in one does not delay the
-// others. Commands of one lane keep their order.
+// queue holds the commands that wait for the writer, in named lanes. The lanes are served round robin, so that a
+// backlog in one does not delay the others. Commands of one lane keep their order.
 type queue struct {
 	limit int
-	// filled has a value while a command may be waiting.
+	// notEmpty wakes the writer when a command is queued.
 	notEmpty chan struct{}
 
 	mu sync.Mutex
-	// open is true during a term. After its end, no writer would handle a command.
+	// open is true while this replica leads. A closed queue rejects commands, because no writer would handle them.
 	open    bool
 	lanes   map[string][]command
 	turns   []string
 	waiting int
-	// skips has the number of turns that each lane must sit out.
+	// skips has the number of rounds in which each lane is skipped. See chargeEntry.
 	skips map[string]int
 	// oldestTaken is the earliest queuedAt among the commands of the current entry, or zero.
 	oldestTaken time.Time
 }
 
-// push queues a command. It rejects it if its lane already has more commands than there is room left for all others.
+// push queues a command. It returns ErrBusy if the lane already has more commands than the queue has free places.
 func (q *queue) push(lane string, c command) error {
 	c.lane = lane
 	c.queuedAt = time.Now()
@@ -76,7 +76,7 @@ func (q *queue) pop() (command, bool) {
 	return c, true
 }
 
-// noteAnswered ends the wait of the commands that were popped.
+// markBatchDone records that the popped commands are completed, so that delay no longer counts them.
 func (q *queue) markBatchDone() {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -96,10 +96,11 @@ func (q *queue) delay() (longest time.Duration) {
 	return longest
 }
 
-// turnsPerEntry is how many turns a command counts as, if it fills an entry.
+// turnsPerEntry is the number of rounds that a lane is skipped after one of its commands has filled a whole entry.
 const turnsPerEntry = 32
 
-// chargeEntry lets the other lanes catch up. Otherwise each heartbeat would wait for a whole entry of checkpoints.
+// chargeEntry makes a lane skip its next rounds after it has filled a whole entry. Otherwise each heartbeat in another
+// lane would wait for a whole entry of checkpoints.
 func (q *queue) chargeEntry(lane string) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -108,7 +109,7 @@ func (q *queue) chargeEntry(lane string) {
 	}
 }
 
-// idle reports whether no command waits. If so, filled is empty until the next push.
+// idle reports whether the queue is empty. If so, it also clears the notEmpty signal.
 func (q *queue) idle() bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()

@@ -9,8 +9,8 @@ import (
 	"strings"
 )
 
-// withSuspects adds some of an entry's keys to an error, if the store refuses what the entry contains. Stores do not
-// say which record they mean, so the likeliest come first.
+// withSuspectKeys adds some of an entry's keys to the error with which a store has rejected the entry's content. Stores
+// do not say which record is at fault, so the likeliest keys come first.
 func withSuspectKeys(err error, e Entry) error {
 	var likelier func(a, b string) int
 	switch {

@@ -5,24 +5,26 @@ import (
 	"time"
 )
 
-// Witness is a Store that notices when its engine has lost entries, as a standby does that is promoted too early.
+// RollbackReporter is a Store that can detect that its database has lost entries, for example after a failover to a
+// lagging standby.
 type RollbackReporter interface {
-	// TakeRollback returns a loss that the term has not reported yet, or nil.
+	// TakeRollback returns a rollback that has not been reported yet, or nil.
 	TakeRollback() *Rollback
 }
 
-// Rollback reports that the engine has lost the entries after Kept, at least up to Lost.
+// Rollback describes lost entries: those with numbers after Kept, at least up to Lost.
 type Rollback struct {
 	Kept, Lost uint64
-	// Since is when Kept was written, by the engine's or its leader's clock. It is nil if no entry is left.
+	// Since is when the entry Kept was written. It is nil if all entries were lost.
 	Since *time.Time
 }
 
-// History is what a store's head says about its entries.
+// History describes which entry numbers a store has, as read from its head (the record that describes the newest
+// entry).
 type History struct {
-	// Entry is the newest one with records.
+	// Entry is the number of the newest entry that wrote records.
 	Entry uint64
-	// The newest load found the entry Resumed, and went on from Began. No entry lies between them.
+	// The last Load found the entry number Resumed, and skipped ahead to the number Began. No entry lies between them.
 	Began, Resumed uint64
 	ResumedAt      *time.Time
 	// Missed is the newest entry that a replica has seen, and has later found missing.
@@ -31,17 +33,19 @@ type History struct {
 
 func (h History) skips(entry uint64) bool { return h.Resumed < entry && entry < h.Began }
 
-// RollbackDetector implements Witness. Each replica remembers the newest entry that it has seen. If the engine lacks
-// that entry later, the replica records its number there. The leader then reports the rollback.
+// RollbackDetector implements RollbackReporter. Each replica remembers the newest entry that it has seen. If the
+// database lacks that entry later, the replica writes its number to the database, and the leader then reports the
+// rollback.
 type RollbackDetector struct {
 	mu     sync.Mutex
 	newest uint64
-	// unreported is Began of this replica's last load, until that has reported a rollback.
+	// unreported is History.Began of this replica's last Load. It is reset once a rollback has been reported for that
+	// Load.
 	unreported uint64
 	rollback   *Rollback
 }
 
-// Saw notes an entry that was read or written, and returns the newest one so far.
+// Observe records the number of an entry that was read or written, and returns the highest one so far.
 func (d *RollbackDetector) Observe(entry uint64) (newest uint64) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -49,7 +53,7 @@ func (d *RollbackDetector) Observe(entry uint64) (newest uint64) {
 	return d.newest
 }
 
-// BeginLoad precedes the write of a head with this Began.
+// BeginLoad must be called before Load writes a head whose History.Began is began.
 func (d *RollbackDetector) BeginLoad(began uint64) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -57,8 +61,8 @@ func (d *RollbackDetector) BeginLoad(began uint64) {
 	d.rollback = nil
 }
 
-// Compare calls recordMissed if a history lacks the entry seen, which Saw has returned before the history was read.
-// It returns the history's Missed afterwards.
+// Compare checks that the store's history still includes the entry number seen, and calls recordMissed if it does not.
+// The caller must get seen from Observe before it reads the history. Compare returns the updated History.Missed.
 func (d *RollbackDetector) Compare(h History, seen uint64, recordMissed func() error) (missed uint64, _ error) {
 	if h.Missed < seen && (h.Entry < seen || h.skips(seen)) {
 		if err := recordMissed(); err != nil {
@@ -76,7 +80,7 @@ func (d *RollbackDetector) Compare(h History, seen uint64, recordMissed func() e
 	return h.Missed, nil
 }
 
-// TakeRollback implements Witness.
+// TakeRollback implements RollbackReporter.
 func (d *RollbackDetector) TakeRollback() *Rollback {
 	d.mu.Lock()
 	defer d.mu.Unlock()

@@ -29,7 +29,7 @@ var (
 	ErrTooLarge = errors.New("the entry is too large")
 	// ErrCorrupt means that the stored data is damaged, or needs a newer version.
 	ErrCorrupt = errors.New("the store cannot be used")
-	// ErrBroken means that a rule panicked. The change is refused, and the leader goes on.
+	// ErrPanicked means that a command panicked. Its change is discarded, and the leader continues.
 	ErrPanicked = errors.New("internal error")
 	// ErrBusy means that the queue of commands is full.
 	ErrBusy = errors.New("too many changes at once")
@@ -46,7 +46,7 @@ type Store interface {
 	Append(ctx context.Context, session string, e Entry) error
 }
 
-// Resumer is a Store whose Load skips numbers.
+// Resumer is a Store whose Load skips entry numbers, and which can tell where the last term really ended.
 type Resumer interface {
 	// Resumed returns the newest entry that the last Load found, or 0. A number that a Load skipped does not count.
 	Resumed() uint64
@@ -57,29 +57,29 @@ type Sizer interface {
 	EntrySize() EntrySize
 }
 
-// EntrySize is how large entries get.
+// EntrySize limits the records and bytes of one entry.
 type EntrySize = state.EntrySize
 
 // LargeEntries is the size for a store without limits of its own.
 const LargeEntries = state.LargeEntries
 
-// Budgeted is a Store that limits its writes.
+// RateLimited is a Store that limits its write rate.
 type RateLimited interface {
-	// CostOf returns the time in which the budget earns one write of that size.
+	// CostOf returns how much of the rate limit's time a write of that size uses up.
 	CostOf(bytes int) time.Duration
 }
 
-// Verifier is a Store that an operator can restore while the leader runs.
+// Verifier is a Store that can check whether it was restored from a backup while the leader runs.
 type Verifier interface {
 	// Verify returns ErrDeposed if the newest entry is not this writer's. It writes nothing.
 	Verify(ctx context.Context) error
 }
 
-// Cautious is a Store that can warn about dangerous settings of its server.
+// Inspector is a Store that can report dangerous settings of its server, and how full the server is.
 type Inspector interface {
-	// Caution names the danger and its remedy, or is "". Any goroutine may call it.
+	// Caution describes a dangerous setting and how to fix it, or returns "". It is safe for concurrent use.
 	Caution() string
-	// Fill returns the newest measurement. Any goroutine may call it.
+	// Fill returns the latest measurement of the server's used space. It is safe for concurrent use.
 	Fill() model.Fill
 }
 
@@ -88,15 +88,15 @@ type Scrubber interface {
 	Scrub() error
 }
 
-// The limits of a usual entry. The bytes include the keys.
+// The default limits of one entry. MaxBytes includes the keys.
 const (
 	MaxRecords = state.MaxRecords
 	MaxBytes   = state.MaxBytes
 )
 
-// NextNumber returns the number that Load stores and returns. It is above the stored one, and at least the time in
-// tenths of a millisecond since 2026. A restored backup lacks the later numbers, but that time grows faster than a
-// store can write entries. The numbers stay below 2^53, so that JavaScript reads them exactly.
+// NextNumber returns the entry number at which a new term starts. It is above the stored number, and at least the time
+// in tenths of a millisecond since 2026. So numbers never repeat after a backup is restored, because that time grows
+// faster than a store can write entries. The numbers stay below 2^53, so that JavaScript reads them exactly.
 func NextNumber(stored uint64, now time.Time) uint64 {
 	since := now.Sub(time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC))
 	return max(stored+1, uint64(max(since, 0)/numberEvery))
@@ -122,7 +122,7 @@ func (e Entry) Hash(session string) string {
 	return hex.EncodeToString(h.Sum(nil)[:16])
 }
 
-// Respells reports whether a loaded store spells some keys in a way that released versions cannot read.
+// EscapesKeys reports whether a loaded store has escaped some keys in a way that older releases cannot read.
 func EscapesKeys(s Store) bool {
 	r, can := s.(interface{ EscapesKeys() bool })
 	return can && r.EscapesKeys()

@@ -9,20 +9,22 @@ import (
 )
 
 // Newer versions of Consul reject some percent-encoded keys in a transaction, such as that of the name "worker 1". The
-// store gives those keys a second spelling, without percent signs. It begins to do so only when Consul has rejected
-// one, because released versions of coordsvc know only the plain spelling.
+// store escapes those keys differently, without percent signs. It starts to do so only after Consul has rejected a key,
+// because older releases of coordsvc cannot read escaped keys.
 //
-// Such a Consul does not let anybody delete a plain key either. So the plain keys from before its upgrade stay as
-// leftovers. Of two spellings, the one that was written last holds, and a tombstone deletes a leftover's record.
+// Such a Consul also refuses to delete the unescaped keys from before its upgrade, so they stay as leftovers. If a
+// record exists in both forms, the one that was written last wins. To delete the record of a leftover, the store writes
+// a tombstone.
 
-// respelled is the family of the second spelling. A released version does not know it, and so refuses to lead with a
-// part of the records.
+// escapedPrefix is the prefix of escaped keys. Older releases do not know it, and so refuse to start rather than load
+// only some of the records.
 const escapedPrefix = "respelled/"
 
-// tombstone is the value of a key's flags.
+// tombstone is the value of Consul's Flags field that marks a record as deleted.
 const tombstone = 1
 
-// isRejected is the rule of validateKVKey in Consul's agent/kvs_endpoint.go, for the keys that the store can have.
+// isRejected reports whether newer versions of Consul reject a key. It follows validateKVKey in Consul's
+// agent/kvs_endpoint.go.
 func isRejected(key string) bool {
 	if !strings.Contains(key, "%") && !strings.Contains(key, "..") {
 		return false
@@ -33,12 +35,13 @@ func isRejected(key string) bool {
 		isEncoded && (strings.Contains(decoded, "..") || strings.Contains(decoded, " "))
 }
 
-// respell can be reversed, because url.PathEscape leaves no comma in a key, and never escapes a dot.
+// escapeName replaces the characters that Consul rejects. It is reversible, because url.PathEscape leaves no comma in a
+// key, and never escapes a dot.
 func escapeName(name string) string {
 	return escapedPrefix + strings.ReplaceAll(strings.ReplaceAll(name, ".", "%2E"), "%", ",")
 }
 
-// recordName returns the ledger's name for a key in either spelling.
+// recordName returns the ledger's key for a Consul key, whether that is escaped or not.
 func (s *Store) recordName(key string) string {
 	name := strings.TrimPrefix(key, s.opts.Prefix+records)
 	if name, is := strings.CutPrefix(name, escapedPrefix); is {
@@ -51,10 +54,10 @@ func (s *Store) isEscaped(key string) bool {
 	return strings.HasPrefix(key, s.opts.Prefix+records+escapedPrefix)
 }
 
-// Respells reports whether the second spelling is in use.
+// EscapesKeys reports whether the store has started to escape keys.
 func (s *Store) EscapesKeys() bool { return s.escapesKeys.Load() }
 
-// beginRespelling takes all keys that Consul has.
+// startEscaping switches the store to escaped keys. keys must list all keys that Consul has.
 func (s *Store) startEscaping(keys []string) {
 	s.escapesKeys.Store(true)
 	s.leftovers = map[string]bool{}
@@ -65,7 +68,7 @@ func (s *Store) startEscaping(keys []string) {
 	}
 }
 
-// operation stores a record, or deletes it if its value is nil.
+// operation returns the transaction operation that stores a record, or deletes it if its value is nil.
 func (s *Store) operation(name string, value []byte) *api.KVTxnOp {
 	plain := s.opts.Prefix + records + name
 	op := &api.KVTxnOp{Verb: api.KVSet, Key: plain, Value: value}

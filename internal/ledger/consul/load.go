@@ -23,8 +23,8 @@ const (
 	loadTimeout = 30 * time.Second
 )
 
-// Load implements ledger.Store. It ends by writing the head that it read first, which proves that no record changed
-// between the pages.
+// Load implements ledger.Store. It reads the head first, and updates it with a compare-and-set at the end, which proves
+// that no record changed between the pages.
 func (s *Store) Load(ctx context.Context, session string) (map[string][]byte, uint64, error) {
 	stored, keys, err := s.list(ctx, session)
 	if err != nil {
@@ -48,7 +48,7 @@ func (s *Store) Load(ctx context.Context, session string) (map[string][]byte, ui
 // Resumed implements ledger.Resumer.
 func (s *Store) Resumed() uint64 { return s.resumed }
 
-// list returns the highest number that may have been given out, and the keys of the records.
+// list returns the highest entry number that may have been used, and the keys of the records.
 func (s *Store) list(ctx context.Context, session string) (stored uint64, keys []string, err error) {
 	ctx, cancel := context.WithTimeout(ctx, loadTimeout)
 	defer cancel()
@@ -129,8 +129,8 @@ func (s *Store) fetch(ctx context.Context, keys []string) (map[string][]byte, er
 	return loaded, nil
 }
 
-// plan returns the requests that read some keys. A key that Consul may reject can only be read by a prefix that it
-// accepts, so that key's family is read as a whole.
+// planReads returns the requests that are needed to read the keys. If Consul may reject a key, all keys of its record
+// family are read by their prefix instead.
 func (s *Store) planReads(keys []string) (reads []func(context.Context) (api.KVPairs, error)) {
 	whole := map[string]int{}
 	for _, key := range keys {

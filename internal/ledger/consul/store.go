@@ -23,13 +23,14 @@ type Options struct {
 	Prefix string
 	// LeaderKey is the key that the leader's session locks. It must be outside of Prefix.
 	LeaderKey string
-	// Namespace and Partition are the client's. A transaction that writes reads them from each operation only.
+	// Namespace and Partition must match those of Client. They are repeated here because a write transaction needs them
+	// in each operation.
 	Namespace, Partition string
 	// Timeout limits one request. The default is 2 s.
 	Timeout time.Duration
 }
 
-// Store implements ledger.Store for one writer: it remembers the head.
+// Store implements ledger.Store. It caches the head, so only one writer may use it.
 type Store struct {
 	opts Options
 	// last is the newest entry that this writer knows of. seen is the head's index in Consul at that time, or 0 if
@@ -38,7 +39,8 @@ type Store struct {
 	seen uint64
 	// resumed is the newest entry that the last load found.
 	resumed uint64
-	// respells is true once Consul is known to reject some keys. leftovers are those of them that it has.
+	// escapesKeys is true once Consul is known to reject some keys. leftovers are the unescaped keys of that kind that
+	// it still has.
 	escapesKeys atomic.Bool
 	leftovers   map[string]bool
 }
@@ -71,11 +73,11 @@ const (
 	maxBody   = 511 << 10
 )
 
-// head is the newest entry, with a hash of it and of the term that wrote it.
+// head describes the newest entry: its number, and a hash of the entry and its session.
 type head struct {
 	Number uint64 `json:"number"`
 	Hash   string `json:"hash"`
-	// Loaded is true if a load has written this head. Resumed is then the newest entry before it.
+	// Loaded is true if Load wrote this head, rather than Append. Resumed is then the number of the last real entry.
 	Loaded  bool   `json:"loaded,omitempty"`
 	Resumed uint64 `json:"resumed,omitempty"`
 }
@@ -117,7 +119,8 @@ func (s *Store) Verify(ctx context.Context) error {
 	return err
 }
 
-// write stores the next head with some records, if the term leads and the head is as it was seen.
+// write stores records and the next head in one transaction, provided that the session holds the leader lock and the
+// head is unchanged.
 func (s *Store) write(ctx context.Context, session string, next head, writes map[string][]byte) error {
 	value, err := json.Marshal(next)
 	if err != nil {
@@ -189,7 +192,8 @@ func (s *Store) transact(ctx context.Context, ops api.TxnOps) (api.TxnResults, e
 	return nil, fmt.Errorf("%w: %s", ledger.ErrDeposed, response.Errors[0].What)
 }
 
-// confirmStored returns the index of next if that is the newest entry, and otherwise an error that says why it is not.
+// confirmStored checks whether a failed write was stored after all. It returns the head's index if so, and otherwise an
+// error that says why not.
 func (s *Store) confirmStored(ctx context.Context, next head, refused error) (uint64, error) {
 	ctx, cancel := context.WithTimeout(ctx, s.opts.Timeout)
 	defer cancel()

@@ -1,5 +1,5 @@
-// Package etcd is the kv.Engine on etcd. The lock is a key with a lease, and a commit is a transaction that compares
-// that key's revision. It never compacts, because the history belongs to all users of an etcd.
+// Package etcd implements kv.Engine on etcd. The lock is a key with a lease, and a commit is a transaction that
+// compares that key's revision. It never compacts, because the history belongs to all users of an etcd.
 package etcd
 
 import (
@@ -33,8 +33,8 @@ type engine struct {
 	gauge                       gauge
 }
 
-// client has one stream for all renewals. The library logs in for each new stream, and so for each KeepAliveOnce.
-// etcd needs about 0.1 s of a core to check a password.
+// client is an etcd client that uses one stream for all lease renewals. KeepAliveOnce would open a new stream and log
+// in each time, and etcd needs about 0.1 s of a core to check a password.
 type client struct {
 	*clientv3.Client
 
@@ -42,7 +42,7 @@ type client struct {
 	tls *tls.Config
 
 	mu sync.Mutex
-	// renewals is nil until the first one, and after a failure.
+	// renewals is the keep-alive stream. It is nil before the first renewal, and after a failure.
 	renewals etcdserverpb.Lease_LeaseKeepAliveClient
 	end      context.CancelFunc
 }
@@ -69,7 +69,8 @@ func New(o kv.Options) (kv.Engine, error) {
 	return e, errors.Join(err, u.CheckParameters())
 }
 
-// connect takes one node. With all, the client would keep sending a share of its requests to one that is cut off.
+// connect connects to a single etcd node, chosen by attempt. A client that knew all nodes would keep sending some
+// requests to one that is unreachable.
 func (e *engine) connect(ctx context.Context, attempt int) (_ *client, err error) {
 	dial := func(ctx context.Context, address string) (net.Conn, error) {
 		return e.opts.WrapDialer(endpoint.DialAnyAddress)(ctx, "tcp", address)
@@ -92,7 +93,8 @@ func (e *engine) connect(ctx context.Context, attempt int) (_ *client, err error
 	return &client{Client: connected, tls: config.TLS}, explainError(err)
 }
 
-// failFast gives the cause instead of a timeout, if the node is down or has no leader.
+// failFast is a gRPC interceptor that makes a call fail at once if the node is down or has no leader, instead of
+// waiting for a timeout.
 func failFast(
 	ctx context.Context, method string, request, reply any, conn *grpc.ClientConn, invoke grpc.UnaryInvoker,
 	options ...grpc.CallOption,

@@ -10,10 +10,12 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 )
 
-// sessionForm has the lock's lease, and the revision that created it. Revisions alone repeat after a restore.
+// sessionFormat formats a session ID from the lock's lease ID and the revision that created the lock. Revisions alone
+// would repeat after a restore.
 const sessionFormat = "%x-%d"
 
-// fence returns a session's lease, and the conditions under which it holds the lock.
+// fence parses a session ID, and returns its lease and the transaction conditions that are true while it holds the
+// lock.
 func (e *engine) fence(session string) (lease clientv3.LeaseID, holds []clientv3.Cmp) {
 	revision := int64(-1) // an absent key has 0
 	_, _ = fmt.Sscanf(session, sessionFormat, &lease, &revision)
@@ -44,7 +46,7 @@ func (e *engine) Take(ctx context.Context, holder string) (session string, taken
 	return session, taken, err
 }
 
-// Hold implements kv.Engine. etcd renews a lease without a quorum, so only the transaction proves anything.
+// Renew implements kv.Engine. It checks the lock in a transaction, because etcd renews a lease even without a quorum.
 func (e *engine) Renew(ctx context.Context, session, holder string) (held bool, err error) {
 	lease, holds := e.fence(session)
 	then := clientv3.OpGet(e.lock) // a transaction without any operation would need no quorum either

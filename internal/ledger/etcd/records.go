@@ -18,7 +18,7 @@ import (
 // pageSize is large, because etcd counts all remaining keys for each page.
 const pageSize = 5000
 
-// found returns what a transaction's operation has read, or nil.
+// resultAt returns the key and value that one operation of a transaction has read, or nil.
 func resultAt(response *clientv3.TxnResponse, operation int) *mvccpb.KeyValue {
 	if all := response.Responses[operation].GetResponseRange().GetKvs(); len(all) > 0 {
 		return all[0]
@@ -26,7 +26,7 @@ func resultAt(response *clientv3.TxnResponse, operation int) *mvccpb.KeyValue {
 	return nil
 }
 
-// Look implements kv.Engine.
+// ReadState implements kv.Engine.
 func (e *engine) ReadState(ctx context.Context) (s kv.Snapshot, err error) {
 	err = e.Do(ctx, func(ctx context.Context, c *client) error {
 		response, err := c.Txn(ctx).
@@ -105,7 +105,7 @@ func (e *engine) Records(ctx context.Context) (records map[string][]byte, err er
 	return records, err
 }
 
-// NoteMissed implements kv.Engine.
+// SetMissed implements kv.Engine.
 func (e *engine) SetMissed(ctx context.Context, missed string) error {
 	return e.Do(ctx, func(ctx context.Context, c *client) error {
 		_, err := c.Put(ctx, e.missed, missed)

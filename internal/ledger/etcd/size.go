@@ -19,7 +19,8 @@ import (
 const (
 	measureEvery = 5 * time.Second
 	remedy       = "Run etcdctl compact and etcdctl defrag, and set etcd's --auto-compaction-retention=10m."
-	// blindAfter is the number of consecutive failures to measure the size that a restart of etcd does not explain.
+	// maxMeasureFailures is the number of consecutive failures to measure etcd's size after which we warn. A restart of
+	// etcd causes fewer.
 	maxMeasureFailures = 3
 )
 
@@ -31,7 +32,8 @@ type gauge struct {
 	failures int
 }
 
-// read returns the last measurement, and starts the next if it is due. A renewal of the lock must not wait for that.
+// read returns the last measurement, and starts the next one in the background if it is due, so that a lock renewal
+// never waits for it.
 func (g *gauge) read(c *client) (_ model.Fill, caution string) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -56,8 +58,9 @@ func (g *gauge) record(size, quota int64) {
 	}
 }
 
-// measure returns 0 for what etcd does not show. Its status may lack the quota before 3.6, and some versions of 3.5 and
-// 3.6 show the status only to root. The metrics need no login, but may have a port of their own.
+// measure returns the size and quota of etcd's database, or 0 for a value that etcd does not reveal. Its status may
+// lack the quota before 3.6, and some versions of 3.5 and 3.6 show the status only to root. The fallback is the metrics
+// endpoint, which needs no login but may be on another port.
 func (c *client) measure() (size, quota int64) {
 	ctx, cancel := context.WithTimeout(c.Ctx(), measureEvery)
 	defer cancel()

@@ -7,9 +7,10 @@ import (
 )
 
 const (
-	// worthCompacting is the least free space for which the file is copied.
+	// minFreeToCompact is the free space in bytes below which the file is not compacted.
 	minFreeToCompact = 16 << 20
-	// quickToCopy is the most data that is copied while requests wait. More is copied only when a term begins.
+	// maxLiveCompaction is the size in bytes up to which the file is compacted while requests wait. A larger file is
+	// compacted only when a term begins.
 	maxLiveCompaction = 32 << 20
 )
 
@@ -50,7 +51,8 @@ func (s *Store) Scrub() error {
 	return err
 }
 
-// update is a transaction that is durable when it returns: a crash must not bring the replaced file back.
+// update runs a write transaction. If a compaction has replaced the file, it also syncs the directory, so that a crash
+// cannot bring the old file back.
 func (s *Store) update(change func(*bolt.Tx) error) error {
 	if s.dirUnsynced {
 		if err := s.dir.Sync(); err != nil {

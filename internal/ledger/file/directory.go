@@ -14,8 +14,8 @@ import (
 // The files of a data directory.
 const (
 	Database = "coordsvc.db"
-	// Creating is a database that is not complete yet; it is renamed when it is, so that a crash in
-	// between leaves nothing that looks like a database.
+	// Creating is the temporary name of a database that is being created. The file is renamed when it is complete, so
+	// that a crash never leaves a partial database.
 	Creating = "coordsvc.db.creating"
 	Marker   = "INITIALIZED"
 	Lock     = "LOCK"
@@ -83,13 +83,13 @@ func OpenExisting(ctx context.Context, path string, timeout time.Duration) (Dire
 	}
 }
 
-// InUse is the error for a directory that another process has open.
+// InUse returns the error for a directory that another process has open.
 func InUse(path string) error {
 	return fmt.Errorf("%w: %s is open in another process; stop that one, or give this one a directory of its own",
 		ErrInUse, path)
 }
 
-// Prepare makes sure that a complete database and its marker are there.
+// Prepare creates the database and the marker file, unless they exist. It returns ErrMissing if only the marker exists.
 func (d Directory) Prepare(now time.Time, create func(path string) error) error {
 	info, err := os.Stat(d.Database())
 	switch {
@@ -110,7 +110,8 @@ func (d Directory) Prepare(now time.Time, create func(path string) error) error 
 	return d.ensureMarker(now)
 }
 
-// Replace builds a database beside its place and moves it there when it is complete. Sync makes the move durable.
+// Replace builds a database in a temporary file, and then renames it over the current one. Call Sync to make the rename
+// durable.
 func (d Directory) Replace(create func(path string) error) error {
 	creating := filepath.Join(d.path, Creating)
 	if err := os.RemoveAll(creating); err != nil {
@@ -125,7 +126,7 @@ func (d Directory) Replace(create func(path string) error) error {
 // Sync makes the names in the directory durable.
 func (d Directory) Sync() error { return syncDirectory(d.path) }
 
-// ensureMarker writes the marker unless it is there. A database without one is a start that crashed just before.
+// ensureMarker writes the marker file if it is missing, which happens after a crash during the first start.
 func (d Directory) ensureMarker(now time.Time) error {
 	if _, initialised := d.initialisedAt(); initialised {
 		return nil

@@ -10,7 +10,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/ledger"
 )
 
-// The buckets, and the keys of the second. The earlier format has others.
+// The bbolt buckets, and the keys in headBucket. Store format 1 uses other buckets.
 var (
 	recordsBucket = []byte("ledger")     //nolint:gochecknoglobals // a constant, but for its type
 	headBucket    = []byte("ledgerHead") //nolint:gochecknoglobals // likewise
@@ -45,11 +45,11 @@ func checksum(key, rest []byte) uint32 {
 	return crc32.Update(crc32.Checksum(key, table), table, rest)
 }
 
-// head describes all records together.
+// head summarises the store's content, so that Load can detect missing or outdated records.
 type head struct {
 	number uint64
 	count  uint64
-	// print is the XOR of all records' fingerprints, so that it is kept up to date one record at a time.
+	// fingerprint is the XOR of all records' fingerprints, so it can be updated one record at a time.
 	fingerprint uint64
 }
 
@@ -63,7 +63,7 @@ func (h *head) remove(key []byte, number uint64) {
 	h.fingerprint ^= fingerprint(key, number)
 }
 
-// fingerprint names one version of a record; the record's own checksum ties its value to both.
+// fingerprint hashes a record's key and entry number. It can omit the value, which the record's own checksum covers.
 func fingerprint(key []byte, number uint64) uint64 {
 	const offset, prime = 14695981039346656037, 1099511628211 // FNV-1a
 	h := uint64(offset)
@@ -100,12 +100,13 @@ func headOf(tx *bolt.Tx) (head, error) {
 	return head{number, binary.BigEndian.Uint64(value), binary.BigEndian.Uint64(value[8:])}, nil
 }
 
-// putLoad notes the number that a load gave to the head, and the newest entry before it.
+// putLoad stores the entry number at which Load started a term, and the number of the last real entry before it.
 func putLoad(tx *bolt.Tx, number, entry uint64) error {
 	return tx.Bucket(headBucket).Put(loadKey, encode(loadKey, number, binary.BigEndian.AppendUint64(nil, entry)))
 }
 
-// newestEntry is the head's number, unless that is a load's. Versions up to e4b7771 did not note their loads.
+// newestEntry returns the number of the last real entry, ignoring the numbers that Load has skipped. Versions up to
+// e4b7771 did not record those.
 func newestEntry(tx *bolt.Tx, h head) uint64 {
 	loaded, entry, err := decode(loadKey, tx.Bucket(headBucket).Get(loadKey))
 	if err != nil || loaded != h.number || len(entry) != 8 {

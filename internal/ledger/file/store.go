@@ -32,14 +32,15 @@ type Store struct {
 	session string
 	// resumed is the newest entry that the last load found.
 	resumed uint64
-	// moved is true if the file was replaced, and the directory has not been synced since. cramped is true if
-	// compacting has failed.
+	// dirUnsynced is true if the file was replaced, and the directory has not been synced since. compactFailed is true
+	// if the last compaction has failed.
 	dirUnsynced, compactFailed bool
 }
 
 var _ ledger.Store = (*Store)(nil)
 
-// growthStep is a quarter of bbolt's own, so that a small store has a small file.
+// growthStep is the size by which the file grows. It is a quarter of bbolt's default, so that a small store has a small
+// file.
 const growthStep = 4 << 20
 
 // Open opens the database in a directory. Its content is checked later, by Load.
@@ -62,7 +63,7 @@ func Open(ctx context.Context, o Options) (*Store, error) {
 	return s, nil
 }
 
-// damaged adds the database's path to an error, and advice if the database is corrupt.
+// describeError adds the database's path to an error, and advice if the database is corrupt.
 func describeError(path string, err error) error {
 	if !errors.Is(err, ledger.ErrCorrupt) {
 		return err
@@ -215,7 +216,7 @@ func (s *Store) Append(_ context.Context, session string, e ledger.Entry) (err e
 	return classify(err)
 }
 
-// holds reports whether an entry is the last one that was written.
+// isLastEntry reports whether an entry is the last one that was written.
 func isLastEntry(tx *bolt.Tx, e ledger.Entry) bool {
 	for key, value := range e.Writes {
 		number, is, err := decode([]byte(key), tx.Bucket(recordsBucket).Get([]byte(key)))

@@ -18,7 +18,7 @@ import (
 
 const maxFile = 64 << 10
 
-// Read returns no keys for an empty path.
+// Read reads the encryption keys from a file. It returns no keys for an empty path.
 func Read(path string) (seal.Keys, error) {
 	if path == "" {
 		return seal.Keys{}, nil
@@ -38,21 +38,21 @@ func Read(path string) (seal.Keys, error) {
 	return keys, nil
 }
 
-// File has the keys that are currently in force. Without a path, it has none.
+// File is a key file that is reloaded when it changes. Without a path, it has no keys.
 type File struct {
 	path    string
 	log     *slog.Logger
 	current atomic.Pointer[version]
 }
 
-// version has the keys in force, and the reason why a newer version of the file was rejected.
+// version has the keys in use, and the reason why a newer version of the file was rejected.
 type version struct {
 	keys    seal.Keys
 	problem string
 	since   time.Time
 }
 
-// Open fails if the file cannot be used.
+// Open reads the key file, and returns an error if it is missing or invalid.
 func Open(path string, log *slog.Logger) (*File, error) {
 	keys, err := Read(path)
 	if err != nil {
@@ -63,10 +63,10 @@ func Open(path string, log *slog.Logger) (*File, error) {
 	return f, nil
 }
 
-// Keys are those of the last valid version.
+// Keys returns the keys from the last valid version of the file.
 func (f *File) Keys() seal.Keys { return f.current.Load().keys }
 
-// Problem says why the newest version is not in force, or is "". since is when that began.
+// Problem returns why the file's latest content was rejected, and since when. It returns "" if it was accepted.
 func (f *File) Problem() (problem string, since time.Time) {
 	v := f.current.Load()
 	return v.problem, v.since
@@ -100,8 +100,8 @@ func (f *File) reread() {
 	}
 }
 
-// mayFollow reports whether keys can be the next version of old. A file with only new keys is more likely a mistake,
-// and the secrets would be lost with the correction of it.
+// isValidRotation reports whether keys may replace old, which requires that they share a key. A file with only new keys
+// is probably a mistake, and secrets encrypted with it would be lost when it is corrected.
 func isValidRotation(keys, old seal.Keys) bool {
 	had := slices.DeleteFunc(old.IDs(), func(id string) bool { return id == seal.None })
 	return len(had) == 0 || slices.ContainsFunc(had, func(id string) bool { return slices.Contains(keys.IDs(), id) })

@@ -11,10 +11,10 @@ import (
 	"github.com/coordsvc/coordsvc/internal/ledger"
 )
 
-// compaction folds a head's parts into a snapshot. It reads them from the API server, so it shares nothing with the
-// writer.
+// compaction merges the stored parts of the log into one snapshot, in the background. It reads them from the API
+// server, so it shares no memory with the writer.
 type compaction struct {
-	// replaces are the parts of that head, and floor is above their numbers.
+	// replaces lists the parts that the snapshot replaces. floor is above all of their entry numbers.
 	replaces []string
 	floor    uint64
 	// snapshot is nil until its parts are written.
@@ -22,10 +22,12 @@ type compaction struct {
 	cancel   context.CancelFunc
 }
 
-// needsCompaction lets the log grow with the snapshot, so that compactions cost a constant share of the writes.
+// needsCompaction reports whether the log has enough parts to compact it. The threshold grows with the snapshot, so
+// that compactions cost a constant share of the writes.
 func (h *head) needsCompaction() bool { return len(h.Parts) >= 32+2*h.SnapshotParts }
 
-// apply returns the head with the snapshot, if that is written.
+// apply returns h with the compacted parts replaced by the snapshot. It returns h unchanged until the snapshot is
+// written.
 func (c *compaction) apply(h head) head {
 	if c == nil {
 		return h
@@ -38,7 +40,8 @@ func (c *compaction) apply(h head) head {
 	return h
 }
 
-// advanceCompaction follows each stored entry. ctx is the term's.
+// advanceCompaction is called after each stored entry. It starts a compaction if one is needed, and deletes replaced
+// parts. ctx ends with the leader's term.
 func (s *Store) advanceCompaction(ctx context.Context) {
 	switch c := s.compaction; {
 	case c == nil && s.head.needsCompaction():
@@ -46,6 +49,7 @@ func (s *Store) advanceCompaction(ctx context.Context) {
 	case c != nil && c.floor == s.head.Floor:
 		s.stopCompaction()
 	}
+	// This also covers a leader that was killed before it deleted the parts.
 	if floor := s.head.Floor; floor != s.deletedBelow {
 		s.deletedBelow = floor
 		s.background.Go(func() { s.deleteBelow(ctx, floor) })

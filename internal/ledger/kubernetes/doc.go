@@ -5,13 +5,14 @@
 //	  the newest entries
 //
 // The API server has no transactions, so only the head ever changes. A part is written first, and counts once a head
-// names it. Each write of the head is conditional on its resourceVersion, and Load writes it: that is the fence.
+// names it. Each write of the head is conditional on its resourceVersion, and Load writes it, which fences off the
+// previous leader.
 //
-// Beside the writer, a compaction folds the parts into a snapshot. The next entry's head names that instead, and the
+// In the background, a compaction merges the parts into a snapshot. The next entry's head names that instead, and the
 // older parts are deleted.
 //
-// The Lease says who may load. Followers time it on their own clocks. The secret that signs forwarded requests is in a
-// Secret of its own, because more roles may read Leases.
+// Only the holder of the Lease may call Load. Followers measure its expiry with their own clocks. The secret that signs
+// forwarded requests is in a Secret of its own, because more roles may read Leases.
 //
 // # Reasons
 //

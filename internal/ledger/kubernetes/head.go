@@ -11,19 +11,21 @@ import (
 
 const headFormat = 1
 
-// head is the only part of the ledger that changes.
+// head is the Secret that lists the log's parts and holds its newest entries. It is the only Secret of the ledger that
+// is ever updated.
 type head struct {
 	Format int `json:"format"`
-	// Term is the session that loaded last. Hash names its newest write, and Number is that write's.
+	// Term is the session that called Load last. Hash and Number identify that session's newest write.
 	Term   string `json:"term"`
 	Hash   string `json:"hash"`
 	Number uint64 `json:"number"`
-	// Entry is the newest entry's number. A load is no entry.
+	// Entry is the number of the newest entry. Unlike Number, it is not raised by Load.
 	Entry uint64 `json:"entry"`
-	// Parts hold the log before the tail. The first SnapshotParts of them are a snapshot.
+	// Parts names the Secrets that hold the log, except for the newest entries in tail. The first SnapshotParts of them
+	// are a snapshot.
 	Parts         []string `json:"parts"`
 	SnapshotParts int      `json:"snapshot_parts"`
-	// Floor is the snapshot's number. Neither this head nor a later one names a part with a lower number.
+	// Floor is the snapshot's entry number. Parts with a lower number are no longer used, and can be deleted.
 	Floor uint64 `json:"floor"`
 
 	tail    []byte
@@ -45,7 +47,8 @@ func (s *Store) readHead(ctx context.Context) (head, error) {
 	return h, err
 }
 
-// checkUnused tells a new store from one that has lost its head. A leader writes its own Secret only after the head.
+// checkUnused returns an error if the head is missing from a store that has been used before. It looks for the leader's
+// Secret, which is only written after the head.
 func (s *Store) checkUnused(ctx context.Context) error {
 	leader, err := s.secrets.get(ctx, "leader")
 	if err != nil || leader.absent() {

@@ -28,15 +28,16 @@ type leaseSpec struct {
 	RenewTime            string `json:"renewTime,omitempty"`
 }
 
-// holding is the content of the Lease object.
+// leaseState is the content of the Lease object.
 type leaseState struct {
 	// session is "" while the Lease is free.
 	session string
-	// holder has no Secret.
+	// holder is the leader's identity and address, without its signing secret.
 	holder elector.Holder
-	// length is the holder's, so replicas may have different settings.
+	// length is the lease duration that the holder chose. Replicas may have different settings.
 	length time.Duration
-	// renewal changes with each write of a holder. No replica compares it with its clock.
+	// renewal is the renewTime as text. Replicas only check whether it has changed, and never compare it with their
+	// clocks.
 	renewal string
 	version version
 }
@@ -52,7 +53,7 @@ func (s *Store) readLease(ctx context.Context) (leaseState, error) {
 	return h, err
 }
 
-// writeLease replaces h.version by a renewed h.
+// writeLease writes h with a new renewal time, provided that the Lease is still at h.version.
 func (s *Store) writeLease(ctx context.Context, h leaseState) error {
 	h.holder.Secret = ""
 	holder, err := json.Marshal(h.holder)
@@ -93,12 +94,13 @@ type lease struct {
 	timer elector.LeaseTimer
 
 	mu sync.Mutex
-	// seen was read last. Unless it is renewed, it is free from freeAt, on the clock of elector.Elapsed.
+	// seen is the Lease as it was last read. Unless it is renewed, it expires at freeAt, on the clock of
+	// elector.Elapsed.
 	seen   leaseState
 	freeAt time.Duration
-	// free is the verdict of that read, unless a later one had an error.
+	// free is true if the last read found the Lease free or expired. A failed read resets it.
 	free bool
-	// secret is the newest one that was read.
+	// secret caches the signing secret that was read last.
 	secret sessionSecret
 }
 
@@ -123,7 +125,7 @@ func (l *lease) Read(ctx context.Context, index uint64, wait time.Duration) (ele
 	return seen, err
 }
 
-// judge decides whether the Lease was free at the time of the request.
+// observe records a read of the Lease, and returns the lock's state at the time when the read was sent.
 func (l *lease) observe(h leaseState, asked time.Duration) elector.LockState {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -208,7 +210,7 @@ func (l *lease) Free(ctx context.Context, session string, h elector.Holder) erro
 	return nil
 }
 
-// change renews the Lease with an edit, if the session holds it.
+// update applies edit to the Lease and renews it, if the session holds it.
 func (l *lease) update(ctx context.Context, session string, edit func(*leaseState)) error {
 	for {
 		held, err := l.store.readLease(ctx)

@@ -16,7 +16,8 @@ import (
 // A log is a sequence of writes. A write is a key and a value, each after its length plus one. The length 0 instead of
 // a value deletes the key. Stored logs are zstd frames, which can be concatenated too.
 
-// appendWrites gives the same bytes for the same writes, so that a retry repeats the same parts.
+// appendWrites appends the encoded writes to log. The encoding is deterministic, so that a retry produces the same
+// parts.
 func appendWrites(log []byte, writes map[string][]byte) []byte {
 	for _, key := range slices.Sorted(maps.Keys(writes)) {
 		log = binary.AppendUvarint(log, uint64(len(key))+1)
@@ -33,7 +34,7 @@ func appendWrites(log []byte, writes map[string][]byte) []byte {
 
 var errTruncated = fmt.Errorf("%w: the log ends within a write", ledger.ErrCorrupt)
 
-// replay returns the records that a log leads to.
+// replay applies a log's writes in order, and returns the resulting records.
 func replay(log []byte) (map[string][]byte, error) {
 	records := map[string][]byte{}
 	for len(log) > 0 {

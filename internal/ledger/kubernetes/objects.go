@@ -12,7 +12,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/transport/kube"
 )
 
-// maxCluster leaves room for the prefix and the suffixes in a name of 253 characters.
+// maxClusterNameLength leaves room for the prefix and the suffixes in a name of 253 characters.
 const maxClusterNameLength = 200
 
 var (
@@ -60,7 +60,8 @@ type version struct {
 	ResourceVersion string `json:"resourceVersion,omitempty"`
 }
 
-// collection is one cluster's Secrets, or its Leases. Its errors are ledger.ErrUnavailable, but for errOutdated.
+// collection reads and writes one cluster's Secrets or Leases. All of its errors except errOutdated wrap
+// ledger.ErrUnavailable.
 type collection struct {
 	api     *kube.Client
 	path    string
@@ -76,13 +77,13 @@ func (c collection) clusterLabel() string {
 	return fmt.Sprintf("%.8x", sha256.Sum256([]byte(c.cluster)))
 }
 
-// object returns an empty one that replaces this version.
+// object returns a new empty object that, when written, replaces the given version.
 func (c collection) object(suffix string, replaces version) *object {
 	labels := map[string]string{"app.kubernetes.io/managed-by": "coordsvc", labelCluster: c.clusterLabel()}
 	return &object{Metadata: metadata{Name: c.name(suffix), Labels: labels, version: replaces}}
 }
 
-// get returns a zero object for an absent one.
+// get reads an object. It returns the zero value if the object does not exist.
 func (c collection) get(ctx context.Context, suffix string) (object, error) {
 	var o object
 	err := c.api.Do(ctx, http.MethodGet, c.path+"/"+c.name(suffix), nil, &o)

@@ -15,7 +15,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/ledger"
 )
 
-// maxPart is small, because the writer may have to wait for the budget that a compaction's part has used.
+// maxPartBytes is small, because a compaction shares the write rate limit with the writer, and a large part would delay
+// it.
 const maxPartBytes = 128 << 10
 
 // writeParts stores a log, and returns the suffixes of the Secrets' names.
@@ -26,7 +27,7 @@ func (s *Store) writeParts(ctx context.Context, number uint64, log []byte) (part
 		o.Metadata.Labels[labelNumber] = strconv.FormatUint(number, 10)
 		o.Data = map[string][]byte{"part": content}
 		o.Immutable = true
-		// A Secret of that name has the same content.
+		// A conflict is harmless, because an existing Secret of that name has the same content.
 		if _, err := s.write(ctx, o); err != nil && !errors.Is(err, errOutdated) {
 			return nil, err
 		}
@@ -60,8 +61,8 @@ func (s *Store) readRecords(ctx context.Context, parts []string, tail []byte) (m
 	return replay(append(log, tail...))
 }
 
-// deleteBelow removes the parts below a stored head's floor, also those that no head ever named. The request is safe
-// however late it arrives.
+// deleteBelow deletes all parts with a number below floor, including those that no head ever listed. The request is
+// safe however late it arrives.
 func (s *Store) deleteBelow(ctx context.Context, floor uint64) {
 	selector := fmt.Sprintf("%s=%s,%s<%d", labelCluster, s.secrets.clusterLabel(), labelNumber, floor)
 	path := s.secrets.path + "?labelSelector=" + url.QueryEscape(selector)

@@ -8,10 +8,10 @@ import (
 	"github.com/coordsvc/coordsvc/internal/elector"
 )
 
-// sessionSecret signs the requests that are forwarded to one session's holder.
+// sessionSecret is the secret with which followers sign the requests that they forward to the leader of one session.
 type sessionSecret struct{ session, secret string }
 
-// writeSecret stores it if its session holds the Lease.
+// writeSecret stores the signing secret, if its session holds the Lease.
 func (s *Store) writeSecret(ctx context.Context, secret sessionSecret) error {
 	for {
 		// The Secret is read first, so that a late write cannot replace a later leader's.
@@ -34,7 +34,7 @@ func (s *Store) writeSecret(ctx context.Context, secret sessionSecret) error {
 	}
 }
 
-// secretOf reads the Secret once for each session.
+// secretOf returns a session's signing secret, which it caches.
 func (l *lease) secretOf(ctx context.Context, session string) (string, error) {
 	l.mu.Lock()
 	known := l.secret

@@ -16,11 +16,11 @@ import (
 	"github.com/coordsvc/coordsvc/internal/transport/kube"
 )
 
-// maxTail is the size of the head's entries, before compression, from which they become a part.
+// maxTailBytes is the uncompressed size at which the head's entries are moved into a new part.
 const maxTailBytes = 64 << 10
 
-// The cluster's etcd keeps each version of the head for minutes, so writes have a budget. A write costs one unit for
-// each unitBytes or part of them. While the writer waits, commands gather into larger entries.
+// The cluster's etcd keeps each version of the head for minutes, so writes are rate limited. A write costs one unit for
+// each unitBytes, rounded up. While the writer waits, commands gather into larger entries.
 const (
 	unitBytes      = 16 << 10
 	unitsPerSecond = 20
@@ -47,7 +47,7 @@ type Store struct {
 	head       head
 	resumed    uint64
 	compaction *compaction
-	// swept is the floor below which this replica has deleted the parts.
+	// deletedBelow is the entry number below which this replica has deleted the parts.
 	deletedBelow uint64
 }
 
@@ -58,7 +58,7 @@ var _ interface {
 	ledger.Verifier
 } = (*Store)(nil)
 
-// New sends no request.
+// New returns a store, without sending a request.
 func New(o Options) *Store {
 	o.Logger = cmp.Or(o.Logger, slog.New(slog.DiscardHandler))
 	return &Store{
@@ -90,10 +90,11 @@ func (s *Store) Load(ctx context.Context, session string) (map[string][]byte, ui
 	return records, s.head.Number, err
 }
 
-// fence writes the term into the head, with a number above all that were given out.
+// fence writes the session and a new, higher entry number into the head, so that the previous leader's writes fail.
 func (s *Store) fence(ctx context.Context, session string) (err error) {
 	for {
-		// The head is read first. A later leader then shows in the Lease, or its load conflicts with this commit.
+		// Read the head before the Lease. If another replica takes over meanwhile, either the Lease shows that, or the
+		// commit conflicts.
 		if s.head, err = s.readHead(ctx); err != nil {
 			return err
 		}
@@ -116,11 +117,11 @@ func (s *Store) fence(ctx context.Context, session string) (err error) {
 		if err := s.commit(ctx, next); !errors.Is(err, ledger.ErrDeposed) {
 			return err
 		}
-		// The last leader's last entry came in between.
+		// The previous leader stored one more entry after the read, so try again.
 	}
 }
 
-// CostOf implements ledger.Budgeted. Each write also repeats the head, which is about one unit.
+// CostOf implements ledger.RateLimited. Each write also repeats the head, which is about one unit.
 func (*Store) CostOf(bytes int) time.Duration {
 	return time.Duration(2+bytes/unitBytes) * time.Second / unitsPerSecond
 }
@@ -166,7 +167,7 @@ func (s *Store) Verify(ctx context.Context) error {
 	return err
 }
 
-// write stores a head or a part within the budget.
+// write stores a head or a part, after waiting for the rate limit.
 func (s *Store) write(ctx context.Context, o *object) (version, error) {
 	size := 0
 	for _, value := range o.Data {

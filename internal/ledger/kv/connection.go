@@ -16,8 +16,8 @@ import (
 // pageTimeout bounds one page of a load.
 const pageTimeout = 30 * time.Second
 
-// Link keeps one client of an engine, and replaces it after a failure. That one rule covers a silent connection, a node
-// without a quorum, a former primary, and rotated secrets.
+// Connection holds one client of an engine, and replaces it after any failure. That handles unresponsive connections,
+// nodes without a quorum, former primaries and rotated passwords alike.
 type Connection[C io.Closer] struct {
 	// IsBusy reports whether an error of the engine means "try again".
 	IsBusy func(error) bool
@@ -27,26 +27,28 @@ type Connection[C io.Closer] struct {
 	connect func(ctx context.Context, attempt int) (C, error)
 
 	client atomic.Pointer[C]
-	// connecting admits one caller, and guards attempts.
+	// connecting is a lock that lets one caller connect at a time. It guards attempts.
 	connecting chan struct{}
 	attempts   int
 }
 
-// NewLink connects at the first call. connect gets a growing number, so that it can try the nodes in turn.
+// NewConnection returns a Connection that connects at its first call. connect receives the number of the attempt, so
+// that it can try the nodes in turn.
 func NewConnection[C io.Closer](name string, o *Options, connect func(context.Context, int) (C, error)) *Connection[C] {
 	return &Connection[C]{
-		// After half a lease, a leader still has time to renew through another node.
+		// With a timeout of half a lease, a leader still has time to renew through another node.
 		name: name, timeout: o.Lease / 2, connect: connect, connecting: make(chan struct{}, 1),
 		IsBusy: func(error) bool { return false },
 	}
 }
 
-// Do makes a call. Its error is ledger.ErrUnavailable, unless it is ledger.ErrTooLarge or ErrUnfit.
+// Do runs call with the current client, connecting first if needed. Its errors wrap ledger.ErrUnavailable, except for
+// ledger.ErrTooLarge and ErrUnsafeServer.
 func (l *Connection[C]) Do(ctx context.Context, call func(context.Context, C) error) error {
 	return l.doWithTimeout(ctx, l.timeout, call)
 }
 
-// Page is Do for a part of a load.
+// DoPage is like Do, with a longer timeout for reading one page of records.
 func (l *Connection[C]) DoPage(ctx context.Context, call func(context.Context, C) error) error {
 	return l.doWithTimeout(ctx, pageTimeout, call)
 }
@@ -99,5 +101,5 @@ func (l *Connection[C]) drop(client *C) {
 	}
 }
 
-// Close implements a part of Engine.
+// Close closes the current client.
 func (l *Connection[C]) Close() { l.drop(l.client.Load()) }

@@ -1,8 +1,9 @@
-// Package kv makes a ledger.Store and an elector.Lock of an engine that has a lock and atomic writes. The packages
-// etcd, zookeeper and redis are such engines.
+// Package kv implements ledger.Store and elector.Lock on top of an Engine, which is a key-value server with a lock and
+// atomic writes. The packages etcd, zookeeper and redis are such engines.
 //
-// The head names the newest entry. A commit needs the lock, and the head that its writer saw last. So a late commit
-// does nothing, and neither does one on an engine that has lost entries. A load writes a head of its own first.
+// The head is a record that describes the newest entry. A commit succeeds only if its writer holds the lock and the
+// head is unchanged. So a late commit does nothing, and neither does one on an engine that has lost entries. A load
+// writes a head of its own first.
 //
 // # Reasons
 //
@@ -20,7 +21,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/transport/endpoint"
 )
 
-// ErrUnfit means that a setting of the engine forbids its use.
+// ErrUnsafeServer means that the server is configured in a way that makes it unsafe as a store.
 var ErrUnsafeServer = errors.New("this server cannot be the store")
 
 // Options configures an engine and its Store. All are required.
@@ -30,7 +31,7 @@ type Options struct {
 	Cluster string
 	// Lease is how long a silent leader keeps the lock, in whole seconds.
 	Lease time.Duration
-	// Noting wraps the engine's dialer, so that the caller learns its own IP address.
+	// WrapDialer wraps the engine's dialer, so that the caller learns its own IP address.
 	WrapDialer func(endpoint.Dialer) endpoint.Dialer
 	Logger     *slog.Logger
 }
@@ -38,19 +39,20 @@ type Options struct {
 // Engine is one cluster's part of a server. It is safe for concurrent use, but only the writer calls Commit and
 // Records. An absent value is "".
 type Engine interface {
-	// Look is a linearizable read.
+	// ReadState returns the lock and the head, with a linearizable read.
 	ReadState(ctx context.Context) (Snapshot, error)
-	// Take is as in elector.Lock.
+	// Take acquires the lock if it is free. See elector.Lock.
 	Take(ctx context.Context, holder string) (session string, taken bool, err error)
-	// Hold renews the lock for one lease, counted from the call. It also replaces the holder, unless that is "".
+	// Renew extends the lock by one lease, counted from the call. It also replaces the holder, unless that is "".
 	Renew(ctx context.Context, session, holder string) (held bool, err error)
 	// Free unlocks, if the session holds the lock.
 	Free(ctx context.Context, session string) error
-	// Commit also returns true if the head is c.Head already.
+	// Commit applies c atomically, and reports whether its conditions were met. It also returns true if c was applied
+	// before.
 	Commit(ctx context.Context, c Commit) (done bool, err error)
-	// Records may read in pages, because nothing writes meanwhile.
+	// Records returns all records. It may read them in pages, because nothing writes meanwhile.
 	Records(ctx context.Context) (map[string][]byte, error)
-	// NoteMissed sets Snapshot.Missed. It needs no lock.
+	// SetMissed stores the value of Snapshot.Missed. It needs no lock.
 	SetMissed(ctx context.Context, missed string) error
 	Close()
 }
@@ -60,15 +62,15 @@ type Snapshot struct {
 	// Session and Renewal are as in elector.LockState.
 	Session, Renewal     string
 	Holder, Head, Missed string
-	// Caution says which setting of the engine endangers the store.
+	// Caution describes a dangerous setting of the server, or is "".
 	Caution string
-	// Fill may be some seconds old.
+	// Fill is the server's used space. It may be some seconds old.
 	Fill model.Fill
 }
 
-// Commit is one atomic write, if Session holds the lock and the head is After.
+// Commit is an atomic write that succeeds only if Session holds the lock and the stored head equals After.
 type Commit struct {
 	Session, After, Head string
-	// Writes are as in ledger.Entry.
+	// Writes has the new values by key. A nil value deletes its key.
 	Writes map[string][]byte
 }

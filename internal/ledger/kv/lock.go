@@ -17,13 +17,14 @@ func (s *Store) Elector(o elector.Options) *elector.Elector {
 	return elector.New(o)
 }
 
-// HoldersLease is how long a killed leader keeps the lock, if it had the same settings.
+// HoldersLease returns how long a killed leader keeps the lock, assuming that it had the same settings.
 func (s *Store) HoldersLease(context.Context) time.Duration { return s.opts.Lease }
 
 // lock implements elector.Lock.
 type lock struct{ store *Store }
 
-// Read implements elector.Lock. It never waits for a change, because a standby is also a witness of the head.
+// Read implements elector.Lock. It never blocks for a change, because a standby must also read the head regularly to
+// detect rollbacks.
 func (l lock) Read(ctx context.Context, _ uint64, _ time.Duration) (elector.LockState, error) {
 	v, err := l.store.readAndCompare(ctx)
 	seen := elector.LockState{Session: v.Session, Renewal: v.Renewal}
@@ -41,7 +42,7 @@ func (l lock) Announce(ctx context.Context, session string, h elector.Holder) er
 	return l.hold(ctx, session, encode(h))
 }
 
-// Renew implements elector.Lock. The lock may outlast a loss of entries, but the term must not.
+// Renew implements elector.Lock. It also ends the term if the engine has lost entries, even if the lock has survived.
 func (l lock) Renew(ctx context.Context, session string) error {
 	v, err := l.store.readAndCompare(ctx)
 	if err != nil {

@@ -11,18 +11,19 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model"
 )
 
-// witness has the newest entries that a replica has seen in the engine, so that it can detect a rollback.
+// observations holds what this replica has seen of the engine: its newest entry, to detect a rollback, and its
+// warnings.
 type observations struct {
 	ledger.RollbackDetector
 
 	mu sync.Mutex
-	// number is the highest of the heads that were read or written.
+	// number is the highest number of any head that was read or written.
 	number  uint64
 	caution string
 	fill    model.Fill
 }
 
-// see notes a head, and returns the highest values so far.
+// observeHead records a head, and returns the highest entry and number seen so far.
 func (w *observations) observeHead(h head) (entry, number uint64) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -30,14 +31,14 @@ func (w *observations) observeHead(h head) (entry, number uint64) {
 	return w.Observe(h.Entry), w.number
 }
 
-// Caution implements ledger.Cautious.
+// Caution implements ledger.Inspector.
 func (w *observations) Caution() string {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return w.caution
 }
 
-// Fill implements ledger.Cautious.
+// Fill implements ledger.Inspector.
 func (w *observations) Fill() model.Fill {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -49,13 +50,13 @@ type view struct {
 	Snapshot
 
 	head head
-	// highest is the highest number that this replica knows to be given out.
+	// highest is the highest entry number that this replica knows to have been used.
 	highest uint64
-	// lost is true if an entry that this replica has seen is missing, and no load has followed.
+	// lost is true if an entry that this replica has seen is missing, and no leader has reloaded the store since.
 	lost bool
 }
 
-// look reads the engine, and compares it with what this replica has seen.
+// readAndCompare reads the engine's state, and compares it with what this replica has seen to detect a rollback.
 func (s *Store) readAndCompare(ctx context.Context) (v view, err error) {
 	seen, number := s.observeHead(head{})
 	if v.Snapshot, err = s.engine.ReadState(ctx); err != nil {

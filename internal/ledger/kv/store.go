@@ -16,7 +16,7 @@ type Store struct {
 
 	engine Engine
 	opts   Options
-	// last is the head that this writer stored last. next is the one that it tried last, which a retry must repeat.
+	// last is the head that this writer stored last. next is the head of the last attempt, which a retry must repeat.
 	last, next head
 }
 
@@ -29,10 +29,11 @@ var _ interface {
 	ledger.Inspector
 } = (*Store)(nil)
 
-// New sends no request.
+// New returns a store, without sending a request.
 func New(e Engine, o Options) *Store { return &Store{engine: e, opts: o} }
 
-// Check returns ErrUnfit if the engine says so now. Any other trouble may pass, and stops no start.
+// Check returns ErrUnsafeServer if the server's settings are unsafe. It ignores other errors, so that a replica can
+// start during an outage.
 func (s *Store) Check(ctx context.Context) error {
 	if _, err := s.readAndCompare(ctx); errors.Is(err, ErrUnsafeServer) {
 		return err
@@ -47,14 +48,15 @@ func (s *Store) Close() error {
 }
 
 type head struct {
-	// Number is what the next entry follows. Entry is the newest one with records: a load raises only Number.
+	// Number is the number that the next entry follows. Entry is that of the newest entry with records, because Load
+	// raises only Number.
 	Number uint64 `json:"number"`
 	Entry  uint64 `json:"entry"`
 	Hash   string `json:"hash"`
-	// The newest load found the entry Resumed, and raised Number to Began. No entry lies between them.
+	// The last Load found the entry Resumed, and raised Number to Began. No entry lies between them.
 	Began   uint64 `json:"began"`
 	Resumed uint64 `json:"resumed"`
-	// These are by the clocks of their leaders.
+	// These times come from the clock of the leader that wrote them.
 	EntryAt   *time.Time `json:"entry_at"`
 	ResumedAt *time.Time `json:"resumed_at"`
 }
@@ -76,9 +78,9 @@ func (s *Store) Load(ctx context.Context, session string) (map[string][]byte, ui
 	return records, s.last.Number, s.Verify(ctx) // proves that the store did not change between the pages
 }
 
-// fence writes a head with a number above all that were given out.
+// fence writes a head with a new, higher entry number, so that the previous leader's writes fail.
 func (s *Store) fence(ctx context.Context, session string) error {
-	// It needs a second try if the last leader's last entry comes in between.
+	// A second attempt is needed if the previous leader stores one more entry after the read.
 	for range 2 {
 		v, err := s.readAndCompare(ctx)
 		if err != nil {

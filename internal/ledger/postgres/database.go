@@ -22,7 +22,7 @@ import (
 
 // Options configures Open. All but Logger are required.
 type Options struct {
-	// URL is asked again for each new connection, so that user and password can be rotated.
+	// URL is called for each new connection, so that the user and password can be rotated.
 	URL             func() (string, error)
 	Schema, Cluster string
 	// Identity names the connections in pg_stat_activity.
@@ -32,14 +32,14 @@ type Options struct {
 	Logger *slog.Logger
 }
 
-// trust returns how long a leader keeps leading after a renewal. It stops a fifth of the lease before a follower may
-// take over.
+// leaderValidity returns how long a leader keeps leading after a renewal. It stops a fifth of the lease before a
+// follower may take over.
 func (o Options) leaderValidity() time.Duration { return o.Lease * 4 / 5 }
 
-// statementLimit bounds one statement.
+// statementLimit returns the timeout of one statement.
 func (o Options) statementLimit() time.Duration { return max(statementTimeout, o.leaderValidity()) }
 
-// maxConnections are the writer's, the elector's, and one for a release.
+// maxConnections allows one connection each for the writer, the elector, and releasing the lease.
 const maxConnections = 3
 
 // statementTimeout bounds one statement, unless the lease allows more. loadTimeout bounds one page of a load.
@@ -53,7 +53,8 @@ const (
 
 var errNoAnswer = errors.New("no answer")
 
-// Database is one cluster's part of a database. It is the ledger.Store of one writer, and Lease returns its lock.
+// Database is one cluster's data in a PostgreSQL database. It implements ledger.Store for one writer, and Elector
+// provides its leader election.
 type Database struct {
 	opts  Options
 	pool  *pgxpool.Pool
@@ -61,7 +62,7 @@ type Database struct {
 	local atomic.Pointer[net.TCPAddr]
 	// lastHost is the host and port of the newest connection.
 	lastHost atomic.Pointer[string]
-	// known is whether this process has read its rows.
+	// rowsFound is true once this process has found the cluster's lease and head rows.
 	rowsFound atomic.Bool
 
 	ledger.RollbackDetector
@@ -71,7 +72,7 @@ type Database struct {
 	resumed uint64
 }
 
-// Open connects at the first request, so a replica can start while the database is away.
+// Open returns a Database without connecting, so that a replica can start while the server is down.
 func Open(ctx context.Context, o Options) (*Database, error) {
 	config, err := o.config()
 	if err != nil {
@@ -129,6 +130,7 @@ func (d *Database) withConn(
 		return err
 	case ctx.Err() != nil:
 		err = context.Cause(ctx)
+	// The server has become a standby, and its host name may point to the new primary by now.
 	case sqlState(err) == readOnly:
 		d.pool.Reset()
 	case sqlState(err) == noFunction, sqlState(err) == noFeature:
@@ -173,7 +175,7 @@ func (d *Database) send(
 	})
 }
 
-// isBusy reports whether a running server has refused or undone a statement because of its other clients.
+// isBusy reports whether an error is caused by the server's other clients, such as a deadlock or too many connections.
 func isBusy(err error) bool {
 	const tooManyConnections, lockTimeout, deadlock = "53300", "55P03", "40P01"
 	return slices.Contains([]string{tooManyConnections, lockTimeout, deadlock}, sqlState(err)) ||

@@ -19,7 +19,7 @@ const (
 		JOIN pg_publication_namespace ON pnpubid = p.oid JOIN pg_namespace n ON n.oid = pnnspid WHERE nspname = $1::text`
 )
 
-// feeds names the change feeds that receive the tables; "" for none.
+// feeds returns the names of the replication slots and publications that would receive coordsvc's tables, or "".
 func (d *Database) feeds(ctx context.Context) (string, error) {
 	var version int
 	if err := d.query(ctx, `SELECT current_setting('server_version_num')::int / 10000`, nil, &version); err != nil {
@@ -39,7 +39,8 @@ func (d *Database) feeds(ctx context.Context) (string, error) {
 	return strings.Join(names, " and "), err
 }
 
-// refuseFeeds keeps new tables out of change feeds. A subscriber that lacks a table stops for all tables.
+// refuseFeeds returns an error if new tables would be included in a change feed. A subscriber that lacks one table
+// stops replicating all of them.
 func (d *Database) refuseFeeds(ctx context.Context) error {
 	feeds, err := d.feeds(ctx)
 	if err != nil || feeds == "" {
@@ -50,7 +51,8 @@ func (d *Database) refuseFeeds(ctx context.Context) error {
 		ledger.ErrUnavailable, feeds)
 }
 
-// warnOfFeeds is for tables that exist already. A refusal would protect nothing, and stop all coordination.
+// warnOfFeeds logs a warning if the existing tables are included in a change feed. Failing would not protect the feed
+// any more, and would stop the service.
 func (d *Database) warnOfFeeds(ctx context.Context) {
 	if feeds, _ := d.feeds(ctx); feeds != "" { // errors are ignored here, because Load reports an outage
 		d.opts.Logger.Warn("a change feed receives the store's tables and their secrets; "+

@@ -34,7 +34,7 @@ type lease struct {
 	timer  elector.LeaseTimer
 
 	mu sync.Mutex
-	// renewal is the value that was read last. Every write of a holder chooses a new one.
+	// renewal is the renewal token that was read last. Each write by the holder changes it.
 	renewal string
 	expired bool
 }
@@ -51,7 +51,7 @@ func (l *lease) Read(ctx context.Context, _ uint64, _ time.Duration) (elector.Lo
 		return elector.LockState{}, err
 	}
 	l.renewal = r.renewal
-	// The holder's length counts, so replicas may have different settings.
+	// Use the lease length that the holder chose, because replicas may have different settings.
 	l.expired = asked >= l.timer.ExpiresAt(time.Duration(r.leaseMillis)*time.Millisecond, r.renewal)
 	s := elector.LockState{Session: r.leaseTerm, Renewal: r.renewal}
 	if l.expired {

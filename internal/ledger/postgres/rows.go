@@ -11,22 +11,23 @@ import (
 	"github.com/coordsvc/coordsvc/internal/ledger"
 )
 
-// rows are a cluster's lease and head, as of one instant.
+// clusterRows holds a cluster's lease row and head row, read in one statement.
 type clusterRows struct {
 	leaseTerm, renewal, holder string
 	leaseMillis                int64
-	// witnessed is the newest entry that a replica has seen and missed later.
+	// missed is the newest entry that a replica has seen, and has later found missing.
 	missed uint64
 
 	headTerm, hash string
-	// number is what the next entry follows. entry is the newest one with records: a load raises only number.
+	// number is the number that the next entry follows. entry is that of the newest entry with records, because Load
+	// raises only number.
 	number, entry uint64
-	// The newest load found the entry resumed, and raised number to began. No entry lies between them.
+	// The last Load found the entry resumed, and raised number to began. No entry lies between them.
 	began, resumed uint64
 	resumedAt      *time.Time
 }
 
-// look reads the rows, and compares them with what this replica has seen.
+// readAndCompare reads the cluster's rows, and compares them with what this replica has seen to detect a rollback.
 func (d *Database) readAndCompare(ctx context.Context) (clusterRows, error) {
 	seen := d.Observe(0)
 	r, err := d.readOrCreate(ctx)
@@ -48,7 +49,8 @@ func (d *Database) readAndCompare(ctx context.Context) (clusterRows, error) {
 var errGone = fmt.Errorf("%w: PostgreSQL: the cluster's tables or rows are gone; "+
 	"finish restoring them, or restart the replicas to begin with an empty store", ledger.ErrUnavailable)
 
-// find creates what is missing only until it has found the rows once: after that, it would disturb a restore.
+// readOrCreate reads the cluster's rows, and creates them and the tables if they are missing. Once it has found them,
+// it never creates them again, because that would disturb a restore.
 func (d *Database) readOrCreate(ctx context.Context) (clusterRows, error) {
 	r, err := d.read(ctx)
 	noTables := sqlState(err) == noTable || sqlState(err) == noSchema
@@ -69,7 +71,8 @@ func (d *Database) readOrCreate(ctx context.Context) (clusterRows, error) {
 	return r, err
 }
 
-// read finds nothing while the records have no primary key, which a restore adds after their last row.
+// read reads the cluster's rows. It finds none while the records table lacks its primary key, which means that a
+// restore is still running.
 func (d *Database) read(ctx context.Context) (r clusterRows, err error) {
 	err = d.query(ctx, `SELECT l.term, renewal, holder, lease_ms, witnessed,
 			h.term, hash, number, entry, began, resumed, resumed_at

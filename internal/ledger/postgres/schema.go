@@ -49,7 +49,7 @@ GRANT SELECT, INSERT, UPDATE ON {leases}, {heads} TO {role};
 GRANT SELECT, INSERT, UPDATE, DELETE ON {records} TO {role};
 `
 
-// Statements create the tables, and grant a role the least that it needs.
+// Statements returns the SQL that creates the tables, and grants a role the minimal privileges.
 func Statements(schema, role string) string {
 	return names(schema, role).Replace(caution + createSchema + createTables + grants)
 }
@@ -60,7 +60,8 @@ func names(schema, role string) *strings.Replacer {
 		"{leases}", table("leases"), "{heads}", table("heads"), "{records}", table("records"))
 }
 
-// create makes the tables. CREATE SCHEMA needs its privilege even if the schema exists.
+// create creates the tables. It creates the schema only if it is missing, because CREATE SCHEMA needs a privilege even
+// with IF NOT EXISTS.
 func (d *Database) create(ctx context.Context) error {
 	if err := d.refuseFeeds(ctx); err != nil {
 		return err
@@ -86,7 +87,7 @@ func (d *Database) create(ctx context.Context) error {
 	return nil
 }
 
-// enrol inserts this cluster's rows.
+// insertClusterRows inserts this cluster's rows.
 func (d *Database) insertClusterRows(ctx context.Context) error {
 	_, err := d.exec(ctx, `WITH lease AS (INSERT INTO {leases} (cluster) VALUES ($1) ON CONFLICT (cluster) DO NOTHING)
 		INSERT INTO {heads} (cluster) VALUES ($1) ON CONFLICT (cluster) DO NOTHING`, d.opts.Cluster)

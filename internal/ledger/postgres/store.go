@@ -19,7 +19,8 @@ var _ interface {
 	ledger.RollbackReporter
 } = (*Database)(nil)
 
-// Load implements ledger.Store. It reads in pages, so neither a statement_timeout nor vacuum meets a long transaction.
+// Load implements ledger.Store. It reads in pages, because one long transaction could exceed statement_timeout and hold
+// up vacuum.
 func (d *Database) Load(ctx context.Context, session string) (map[string][]byte, uint64, error) {
 	number, err := d.fence(ctx, session)
 	if err != nil {
@@ -39,7 +40,7 @@ func (d *Database) Load(ctx context.Context, session string) (map[string][]byte,
 // Resumed implements ledger.Resumer.
 func (d *Database) Resumed() uint64 { return d.resumed }
 
-// fence writes the term into the head, with a number above all that were given out.
+// fence writes the session and a new, higher entry number into the head, so that the previous leader's writes fail.
 func (d *Database) fence(ctx context.Context, session string) (number uint64, err error) {
 	for {
 		r, err := d.readAndCompare(ctx)
@@ -60,14 +61,14 @@ func (d *Database) fence(ctx context.Context, session string) (number uint64, er
 		if done || err != nil {
 			return number, err
 		}
-		// The last leader's last entry came in between.
+		// The previous leader stored one more entry after the read, so try again.
 	}
 }
 
 const pageSize = 2000
 
-// page adds the records after a key. With cluster = $1 in the inner query, a table without statistics is sorted again
-// for every page.
+// readPage reads the next page of records after a key. The inner query omits cluster = $1, which would make PostgreSQL
+// sort a table without statistics again for every page.
 func (d *Database) readPage(
 	ctx context.Context, after string, records map[string][]byte,
 ) (last string, more bool, err error) {
@@ -90,9 +91,10 @@ func (d *Database) readPage(
 	return last, len(records)-before == pageSize, err
 }
 
-// appendEntry writes an entry that is there already once more. An attempt that was cancelled while it waited for a
-// synchronous standby is visible but not replicated, and only another commit waits for that again.
-// With a weaker synchronous_commit than on, a commit would not wait for the disk of that standby.
+// appendEntry is the statement that stores an entry. On a retry, it writes the entry again even if it is stored
+// already: an attempt that was cancelled while it waited for a synchronous standby is visible but not replicated, and
+// only another commit waits for the standby again. It also raises synchronous_commit to "on", so that the commit waits
+// for the standby's disk.
 const appendEntry = `WITH head AS (
 	UPDATE {heads} SET number = $3, entry = $3, entry_at = now(), hash = $4
 	WHERE cluster = $1 AND term = $2 AND server = pg_postmaster_start_time()

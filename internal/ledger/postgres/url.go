@@ -14,7 +14,8 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 )
 
-// scheme takes the forms of JDBC and SQLAlchemy too, because teams copy the URL from their applications.
+// scheme matches the URL's scheme. It accepts the forms of JDBC and SQLAlchemy too, because teams copy the URL from
+// their applications.
 var scheme = regexp.MustCompile(`^(jdbc:)?postgres(ql)?(\+\w+)?://`)
 
 // sslAsMode matches asyncpg's spelling of sslmode. userWithAt matches a user name such as Cloud SQL's sa@project.iam.
@@ -38,7 +39,8 @@ const (
 		ssl_max_protocol_version`
 )
 
-// parse returns no error that quotes the URL, of which any part may be a password.
+// parse parses a connection URL. Its errors never quote the URL, because any part of a malformed one may be the
+// password.
 func parse(url string) (*pgxpool.Config, error) {
 	url = strings.TrimSpace(strings.TrimPrefix(url, "\ufeff"))
 	if !scheme.MatchString(url) {

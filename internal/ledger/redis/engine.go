@@ -1,5 +1,5 @@
-// Package redis is the kv.Engine on Redis and Valkey. The lock is a key, the records are one hash, and a commit is one
-// call of store.lua.
+// Package redis implements kv.Engine on Redis and Valkey. The lock is a key, the records are one hash, and a commit is
+// one call of store.lua.
 package redis
 
 import (
@@ -32,7 +32,7 @@ type engine struct {
 	// accepted is true once connect has found a server that cannot evict the records.
 	accepted       bool
 	replicaCounter replicaCounter
-	// waitForDisk is false if the URL says so.
+	// waitForDisk is false if the URL has turned off waiting for fsync.
 	waitForDisk          bool
 	lockTimer, waitTimer elector.LeaseTimer
 }
@@ -55,7 +55,7 @@ func New(o kv.Options) (kv.Engine, error) {
 	return e, err
 }
 
-// call is what store.lua needs for every action. history is the server's replication id.
+// call holds the arguments that store.lua needs for every action. history is the server's replication ID.
 type call struct {
 	action, history string
 	expiring        bool
@@ -101,7 +101,7 @@ func (e *engine) Commit(ctx context.Context, c kv.Commit) (done bool, err error)
 	return done, err
 }
 
-// Records implements kv.Engine. HSCAN keeps Redis free for its other users, but its cursor fits only one server.
+// Records implements kv.Engine. It uses HSCAN so as not to block Redis, and all pages must come from the same server.
 func (e *engine) Records(ctx context.Context) (records map[string][]byte, err error) {
 	err = e.DoPage(ctx, func(ctx context.Context, p *primary) error {
 		const pageSize = 2000
@@ -109,6 +109,7 @@ func (e *engine) Records(ctx context.Context) (records map[string][]byte, err er
 		defer conn.Close() //nolint:errcheck // it only returns to the pool
 		records = map[string][]byte{}
 		for cursor, more := uint64(0), true; more; more = cursor != 0 {
+			// All fields except the head, whose name is empty.
 			page, next, err := conn.HScan(ctx, e.records, cursor, "?*", pageSize).Result()
 			if err != nil {
 				return err
@@ -123,7 +124,7 @@ func (e *engine) Records(ctx context.Context) (records map[string][]byte, err er
 	return records, err
 }
 
-// NoteMissed implements kv.Engine.
+// SetMissed implements kv.Engine.
 func (e *engine) SetMissed(ctx context.Context, missed string) error {
 	return e.Do(ctx, func(ctx context.Context, p *primary) error {
 		return p.client.HSet(ctx, e.notes, "missed", missed).Err()

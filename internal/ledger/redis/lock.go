@@ -19,7 +19,8 @@ import (
 // delete a lock that has not changed for that long. Where nothing is evicted, the lock also has an expiry: a replica of
 // version c0572bf runs only there, and would otherwise wait for ever after a newer leader's crash.
 
-// onLock reads INFO on the script's own connection, so both reach one process. Redis Cloud forbids it in a script.
+// runLockScript runs an action of store.lua on the lock. It first reads INFO on the same connection, so that both reach
+// the same server. Redis Cloud forbids INFO inside a script.
 func (e *engine) runLockScript(ctx context.Context, p *primary, action string, args ...any) (*redis.Cmd, error) {
 	settings, err := p.currentSettings(ctx)
 	if err != nil {
@@ -39,10 +40,11 @@ func (e *engine) runLockScript(ctx context.Context, p *primary, action string, a
 	return response, redisdial.ExplainMoved(response.Err())
 }
 
-// stamps are those of the keys lock and waiting: see store.lua.
+// stamps holds the values by which store.lua shows whether the keys lock and waiting have changed.
 type stamps struct{ lock, wait string }
 
-// look deletes the keys that still have the stale stamps. It returns the stamps that are stale now.
+// readAndExpire reads the state, and deletes the lock and waiting keys if they still have the stale stamps. It returns
+// the stamps that have now been unchanged for a whole lease.
 func (e *engine) readAndExpire(ctx context.Context, p *primary, stale stamps) (kv.Snapshot, stamps, error) {
 	asked := elector.Elapsed()
 	response, err := e.runLockScript(ctx, p, "look", stale.lock, stale.wait)
@@ -68,7 +70,7 @@ func (e *engine) readAndExpire(ctx context.Context, p *primary, stale stamps) (k
 	}, stamps{lock: ifStale(&e.lockTimer, found[5]), wait: ifStale(&e.waitTimer, found[6])}, nil
 }
 
-// Look implements kv.Engine.
+// ReadState implements kv.Engine.
 func (e *engine) ReadState(ctx context.Context) (s kv.Snapshot, err error) {
 	err = e.Do(ctx, func(ctx context.Context, p *primary) (err error) {
 		var stale stamps
@@ -91,7 +93,7 @@ func (e *engine) changeLock(ctx context.Context, action, session, holder string)
 	return done, err
 }
 
-// Take implements kv.Engine. It looks first, because only that ends a lease.
+// Take implements kv.Engine. It calls ReadState first, which deletes an expired lock.
 func (e *engine) Take(ctx context.Context, holder string) (session string, taken bool, err error) {
 	session = rand.Text()
 	if _, err = e.ReadState(ctx); err == nil {
@@ -100,7 +102,7 @@ func (e *engine) Take(ctx context.Context, holder string) (session string, taken
 	return session, taken, err
 }
 
-// Hold implements kv.Engine.
+// Renew implements kv.Engine.
 func (e *engine) Renew(ctx context.Context, session, holder string) (bool, error) {
 	return e.changeLock(ctx, "hold", session, holder)
 }

@@ -13,10 +13,10 @@ import (
 	"github.com/coordsvc/coordsvc/internal/transport/redisdial"
 )
 
-// connections are the writer's, the elector's, and one for a release.
+// connections allows one connection each for the writer, the elector, and releasing the lock.
 const connections = 3
 
-// primary is the server that has the keys.
+// primary is a connection to the primary Redis server that holds the cluster's keys.
 type primary struct {
 	client *redis.Client
 
@@ -40,7 +40,7 @@ func (p *primary) Close() error {
 	return p.client.Close()
 }
 
-// find returns a primary that must be closed, even with an error.
+// findPrimary locates the primary server. The caller must close the result, even after an error.
 func (e *engine) findPrimary(ctx context.Context) (p *primary, err error) {
 	p = &primary{sentinels: e.server.Sentinels(), replicaCounter: &e.replicaCounter, waitForDisk: e.waitForDisk}
 	if p.sentinels != nil {
@@ -59,7 +59,8 @@ func (e *engine) findPrimary(ctx context.Context) (p *primary, err error) {
 	return p, err
 }
 
-// isReplaced reports whether the Sentinels name another server. The old one takes writes for seconds more.
+// isReplaced reports whether the Sentinels now name another primary. The old one keeps accepting writes for some
+// seconds after a failover.
 func (p *primary) isReplaced(ctx context.Context) bool {
 	if p.sentinels == nil {
 		return false
@@ -70,7 +71,8 @@ func (p *primary) isReplaced(ctx context.Context) bool {
 	return err == nil && address != p.client.Options().Addr
 }
 
-// connect refuses a server that may evict any key, until one has passed. A later refusal would stop all coordination.
+// connect connects to the primary. The first time, it rejects a server whose eviction policy could delete the records.
+// Later it accepts one, because failing would stop a running service.
 func (e *engine) connect(ctx context.Context, _ int) (p *primary, err error) {
 	p, err = e.findPrimary(ctx)
 	var s *settings
@@ -87,7 +89,7 @@ func (e *engine) connect(ctx context.Context, _ int) (p *primary, err error) {
 	return p, nil
 }
 
-// survey returns settings that are at most half a second old.
+// currentSettings returns the server's settings, which it caches for half a second.
 func (p *primary) currentSettings(ctx context.Context) (*settings, error) {
 	known := p.settings.Load()
 	if known != nil && time.Since(known.readAt) < time.Second/2 {

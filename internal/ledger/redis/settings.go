@@ -18,20 +18,22 @@ import (
 // settings has the server's settings that decide how durable its data is.
 type settings struct {
 	readAt time.Time
-	// evicts is true if a key with an expiry may go early. If any key may, eviction is a caution.
+	// evicts is true if the server may evict keys that have an expiry. If it may evict any key, eviction holds the
+	// warning.
 	evicts   bool
 	eviction string
 	fill     model.Fill
 	// fsync is appendfsync, or "off" without appendonly, or "" if the server does not tell.
 	fsync                       string
 	usesWaitAOF, hasMinReplicas bool
-	// process names the server, and replicas counts those that must confirm a change.
+	// process identifies the server process. replicas is the number of its replicas that must confirm a write.
 	process  string
 	replicas int
 }
 
 var (
-	// A replica reports each second. Waiting for a silent one would stop all changes for the minute of repl-timeout.
+	// This matches the replicas that are alive. They report each second, and waiting for a silent one would block all
+	// writes until repl-timeout, which is a minute.
 	livingReplica  = regexp.MustCompile(`state=online,offset=\d+,lag=[012]\b`)
 	keyCounts      = regexp.MustCompile(`:keys=(\d+),expires=(\d+)`)
 	withoutWaitAOF = regexp.MustCompile(`^([0-6]|7\.[01])\.`)
@@ -71,7 +73,8 @@ func readSettings(info string) *settings {
 	return s
 }
 
-// isCache reports whether over a tenth of the keys expire. Such a server is full on any day, and can make room.
+// isCache reports whether the server is mainly a cache, meaning that over a tenth of its keys expire. Such a server is
+// normally full, and frees memory by eviction.
 func isCache(info string) bool {
 	var all, expiring int
 	for _, database := range keyCounts.FindAllStringSubmatch(info, -1) {
@@ -109,7 +112,7 @@ func (s *settings) caution() string {
 	return strings.TrimSpace(strings.Join(all, " "))
 }
 
-// await returns when a connection's writes are as safe as the server can make them.
+// awaitDurable waits until a connection's writes are on disk and replicated, as far as the server's settings allow.
 func (s *settings) awaitDurable(ctx context.Context, conn *redis.Conn) error {
 	limit := func() int64 { // in ms; it expires before ctx, so that the error names the cause
 		deadline, _ := ctx.Deadline()
@@ -128,11 +131,11 @@ func (s *settings) awaitDurable(ctx context.Context, conn *redis.Conn) error {
 	return nil
 }
 
-// missedFor is how long writes wait for a replica that has left. It may just have been promoted, which Sentinel needs a
-// second or two to announce.
+// replicaGrace is how long writes keep waiting for a replica that has disconnected. It may just have been promoted,
+// which Sentinel needs a second or two to announce.
 const replicaGrace = 3 * time.Second
 
-// headcount remembers a server's replicas across its connections.
+// replicaCounter remembers how many replicas a server had recently, across reconnects.
 type replicaCounter struct {
 	mu   sync.Mutex
 	full settings

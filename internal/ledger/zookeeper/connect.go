@@ -1,5 +1,5 @@
-// Package zookeeper is the kv.Engine on ZooKeeper. The leader has an ephemeral node below the node lock, and a commit
-// is a multi that checks it.
+// Package zookeeper implements kv.Engine on ZooKeeper. The leader has an ephemeral node below the node lock, and a
+// commit is a multi that checks it.
 //
 // The server chooses how long a session lasts, and rounds that up to its ticks. So the standbys time the lease
 // themselves: each renewal writes the node lock, and they take it when that has not changed for a lease.
@@ -40,7 +40,8 @@ type engine struct {
 
 	timer   elector.LeaseTimer
 	caution string
-	// stored has the nodes of the records, because ZooKeeper has no write that either creates or replaces.
+	// stored is the set of records that have a node. ZooKeeper has no upsert, so the writer must know whether to create
+	// or to set.
 	stored map[digest]bool
 }
 
@@ -78,7 +79,8 @@ type client struct {
 	socket net.Conn
 }
 
-// Close lets the session run out, so that its node stays until the next session has taken it over.
+// Close closes the socket without ending the session, so that the ephemeral node stays until the next session has taken
+// it over.
 func (c *client) Close() error {
 	err := c.socket.Close()
 	go c.Conn.Close() // it ends all calls at once, and then waits a second for an answer
@@ -116,10 +118,10 @@ func (e *engine) connect(ctx context.Context, attempt int) (*client, error) {
 	return c, nil
 }
 
-// bounded makes calls of the library end with their context.
+// withContext wraps a call of the ZooKeeper library, which takes no context, so that it returns when its context ends.
 func withContext(call func(*client) error) func(context.Context, *client) error {
 	return func(ctx context.Context, c *client) error {
-		// A caller that merely has no more time must not break the connection for the others.
+		// Wait a little before closing the connection, because other callers share it.
 		const grace = 500 * time.Millisecond
 		answered := make(chan struct{})
 		defer close(answered)
@@ -144,7 +146,7 @@ func explainError(err error) error {
 	return err
 }
 
-// loginAndCreateNodes logs in, and creates the nodes of a new cluster. With a login, only that may read them.
+// loginAndCreateNodes logs in, and creates the nodes of a new cluster. With a login, only that user may read them.
 func (e *engine) loginAndCreateNodes(c *client) error {
 	acl := zk.WorldACL(zk.PermAll)
 	if user, password := e.opts.Credentials(e.url); user != "" {
@@ -171,7 +173,8 @@ func (e *engine) loginAndCreateNodes(c *client) error {
 	return err
 }
 
-// ensure creates a node. Its missing parents are open to other clusters.
+// ensureNode creates a node and its missing parents. The parents get an open ACL, so that other clusters can share
+// them.
 func (c *client) ensureNode(node string, acl []zk.ACL) error {
 	if exists, _, err := c.Exists(node); exists || err != nil {
 		return err
@@ -183,7 +186,8 @@ func (c *client) ensureNode(node string, acl []zk.ACL) error {
 	return err
 }
 
-// commit returns false if a node is not as an operation expects it.
+// commit runs the operations atomically. It returns false if a node is missing, exists or has another version than
+// expected.
 func (c *client) commit(operations ...any) (done bool, err error) {
 	_, err = c.Multi(operations...)
 	if errors.Is(err, zk.ErrBadVersion) || errors.Is(err, zk.ErrNoNode) || errors.Is(err, zk.ErrNodeExists) {
@@ -192,7 +196,7 @@ func (c *client) commit(operations ...any) (done bool, err error) {
 	return err == nil, err
 }
 
-// current reads a node after the server has caught up with its leader.
+// syncAndGet reads a node after the server has caught up with its leader.
 func (c *client) syncAndGet(node string) ([]byte, *zk.Stat, error) {
 	if _, err := c.Sync(node); err != nil {
 		return nil, nil, err

@@ -14,11 +14,11 @@ import (
 	"github.com/coordsvc/coordsvc/internal/ledger/kv"
 )
 
-// holding is the content of the node lock.
+// lockContent is the data of the ZooKeeper node named "lock".
 type lockContent struct {
 	Session string `json:"session,omitempty"`
 	Holder  string `json:"holder,omitempty"`
-	// Lease is the holder's, so replicas may have different settings.
+	// Lease is the lease duration that the holder chose. Replicas may have different settings.
 	Lease time.Duration `json:"lease_ns,omitempty"`
 
 	stat    *zk.Stat
@@ -38,7 +38,7 @@ func (e *engine) readLock(c *client) (h lockContent, err error) {
 	return h, nil
 }
 
-// Look implements kv.Engine.
+// ReadState implements kv.Engine.
 func (e *engine) ReadState(ctx context.Context) (s kv.Snapshot, err error) {
 	err = e.Do(ctx, withContext(func(c *client) error {
 		lock, err := e.readLock(c)
@@ -59,8 +59,8 @@ func (e *engine) ReadState(ctx context.Context) (s kv.Snapshot, err error) {
 	return s, err
 }
 
-// change writes the lock as edit leaves it, unless that returns false. It creates the ephemeral node anew, which
-// thereby belongs to the present session of ZooKeeper.
+// updateLock applies edit to the lock and writes it, unless edit returns false. It recreates the ephemeral node, so
+// that the node belongs to the current ZooKeeper session.
 func (e *engine) updateLock(ctx context.Context, edit func(*lockContent) bool) (done bool, err error) {
 	err = e.Do(ctx, withContext(func(c *client) error {
 		old, err := e.readLock(c)
@@ -101,7 +101,7 @@ func (e *engine) Take(ctx context.Context, holder string) (session string, taken
 	return session, taken, err
 }
 
-// Hold implements kv.Engine.
+// Renew implements kv.Engine.
 func (e *engine) Renew(ctx context.Context, session, holder string) (bool, error) {
 	return e.updateLock(ctx, func(h *lockContent) bool {
 		h.Holder = cmp.Or(holder, h.Holder)

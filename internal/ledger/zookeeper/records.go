@@ -18,12 +18,13 @@ import (
 const (
 	// maxRequest is below jute.maxbuffer. The server answers a larger request by closing the connection.
 	maxRequest = 1000 << 10
-	// readsAtOnce hides the round trips of a load, which reads each record by itself.
+	// readsAtOnce is the number of concurrent reads during a load, which needs one request for each record.
 	readsAtOnce = 64
 )
 
-// digest names a record's node, which holds its key, a zero byte, and its value. The first byte chooses one of 256
-// buckets. So a list of children stays below 1 MiB for 7 million records.
+// digest is the hash of a record's key, and the name of its node. The node holds the key, a zero byte, and the value.
+// The first byte of the hash chooses one of 256 parent nodes, so that a list of children stays below 1 MiB for 7
+// million records.
 type digest [16]byte
 
 func digestOf(key string) digest {
@@ -70,7 +71,8 @@ func (e *engine) Commit(ctx context.Context, commit kv.Commit) (done bool, err e
 	return true, err
 }
 
-// operations gives new nodes the root's present ACL, so that an operator can add a login.
+// operations converts writes into ZooKeeper operations. New nodes get the root's current ACL, so that an operator can
+// add a login later.
 func (e *engine) operations(c *client, writes map[string][]byte) (all []any, err error) {
 	acl, _, err := c.GetACL(e.root)
 	size := 0
@@ -116,7 +118,8 @@ func (e *engine) Records(ctx context.Context) (map[string][]byte, error) {
 	return records, reads.Wait()
 }
 
-// each reads a node's children. The client may be a new one, on a server that is behind.
+// forEachChild calls take with the data of each child of a node. It syncs first, because the client may be connected to
+// a server that lags behind.
 func (c *client) forEachChild(parent string, take func(data []byte)) error {
 	if _, err := c.Sync(parent); err != nil {
 		return err
@@ -132,7 +135,7 @@ func (c *client) forEachChild(parent string, take func(data []byte)) error {
 	return err
 }
 
-// NoteMissed implements kv.Engine.
+// SetMissed implements kv.Engine.
 func (e *engine) SetMissed(ctx context.Context, missed string) error {
 	return e.Do(ctx, withContext(func(c *client) error {
 		_, err := c.Set(e.missed, []byte(missed), anyVersion)
