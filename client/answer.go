@@ -14,15 +14,16 @@ import (
 
 const problemPrefix = "urn:coordsvc:problem:"
 
-// RefusedError is an error response. If its Type is empty, it came from something else than coordsvc, such as a proxy.
+// RefusedError is an error response. If its Type is empty, it came from something other than coordsvc, such as a proxy.
 // The worker treats that as an outage.
 type RefusedError struct {
-	// Status is the HTTP status; Type one of the contract's urn:coordsvc:problem: names, where the response has one.
+	// Status is the HTTP status code. Type is the problem type from the API contract, which begins with
+	// urn:coordsvc:problem:, or "" if the response has none.
 	Status       int
 	Type, Detail string
 	// Holder names the conflicting peer or identity of a 409.
 	Holder string
-	// RetryAfter is what the service asked to wait; 0: nothing.
+	// RetryAfter is how long the service asked the client to wait before it retries, or 0.
 	RetryAfter time.Duration
 }
 
@@ -33,8 +34,8 @@ func (r *RefusedError) Error() string {
 	return fmt.Sprintf("coordsvc answered %d %s: %s", r.Status, r.Type, r.Detail)
 }
 
-// refusalOf returns the service's own refusal of a call. It returns nil for an outage: another replica, or the same one
-// later, may then carry the call out.
+// refusalOf returns the error if the service itself has rejected a request. It returns nil for an outage, because
+// another replica, or the same one later, may still accept the request.
 func refusalOf(err error) *RefusedError {
 	r, is := errors.AsType[*RefusedError](err)
 	if !is || r.Type == "" || r.Status >= 500 || r.Status == http.StatusTooManyRequests ||
@@ -44,7 +45,7 @@ func refusalOf(err error) *RefusedError {
 	return r
 }
 
-// retryAfter is how long the service asked to wait, 0 if it did not.
+// retryAfter returns how long the service asked the client to wait, or 0 if it did not.
 func retryAfter(err error) time.Duration {
 	if refused, is := errors.AsType[*RefusedError](err); is {
 		return refused.RetryAfter
@@ -52,7 +53,8 @@ func retryAfter(err error) time.Duration {
 	return 0
 }
 
-// readResponse decodes a response. A proxy's page may have any status, so a success must look like one of coordsvc.
+// readResponse decodes a response. A proxy's error page may have any status, so a response counts as a success only if
+// its body looks like one from coordsvc.
 func readResponse[T any](resp *http.Response, text []byte) (*T, error) {
 	if resp.StatusCode >= 300 {
 		return nil, readProblem(resp, text)
@@ -64,7 +66,7 @@ func readResponse[T any](resp *http.Response, text []byte) (*T, error) {
 	return response, nil
 }
 
-// complete reports whether a response has a field that coordsvc always sends.
+// hasRequiredField reports whether a response has a field that coordsvc always sends.
 func hasRequiredField(response any) bool {
 	switch a := response.(type) {
 	case *rest.HeartbeatReply:

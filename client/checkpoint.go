@@ -7,40 +7,41 @@ import (
 	"time"
 )
 
-// MaxCheckpoint is the most bytes of JSON that Share.Save takes.
+// MaxCheckpoint is the maximum size of a checkpoint's JSON in bytes.
 const MaxCheckpoint = 1 << 10
 
 var (
 	// ErrLost means that a checkpoint may not be stored, because the handler no longer owns its subscription.
 	ErrLost = errors.New("client: the subscription has ended for this process")
-	// ErrNoCheckpoints means that the service is too old.
+	// ErrNoCheckpoints means that the service is too old to store checkpoints.
 	ErrNoCheckpoints = errors.New("client: this version of coordsvc keeps no checkpoints; upgrade the service")
 )
 
-// checkpoint is that of one grant. The worker's lock guards it.
+// checkpoint is the checkpoint of one subscription under one fencing token. It is guarded by the worker's mutex.
 type checkpoint struct {
 	token int64
-	// value is JSON, or "".
+	// value is the checkpoint as JSON, or "" if there is none.
 	value     string
 	steppedAt time.Time
-	// hasSaved and hasStepped say which of the two this process has changed.
+	// hasSaved and hasStepped are true if this process has changed value or steppedAt, respectively.
 	hasSaved, hasStepped bool
 	step                 stepRecord
-	// sequence numbers the saves. The service has answered those up to settled. Those up to flushed are urgent.
+	// sequence numbers the saves. The service has responded to those up to settled, and those up to flushed must be
+	// sent soon.
 	sequence, settled, flushed int64
-	// refusal is why the service has not stored the save with the number settled, or "".
+	// refusal is why the service has rejected the last save that it responded to, or "".
 	refusal string
-	// unlisted is true once a list has come without this grant.
+	// unlisted is true once the service's subscription list no longer has this grant.
 	unlisted bool
-	// sentAt is when a request last had it.
+	// sentAt is when the checkpoint was last included in a request.
 	sentAt time.Time
-	// onChange is nil without a worker.
+	// onChange is called after each save. It is nil for a share that a test has created without a worker.
 	onChange func()
 	// answered is closed and replaced when settled changes.
 	answered chan struct{}
 }
 
-// change numbers a new save.
+// markChanged gives the checkpoint a new sequence number, so that it is sent.
 func (c *checkpoint) markChanged() {
 	c.sequence++
 	if c.onChange != nil {
@@ -52,7 +53,7 @@ func (c *checkpoint) unsettled() bool { return c.sequence > c.settled }
 
 func (c *checkpoint) urgent() bool { return c.flushed > c.settled }
 
-// withCheckpoint calls do under the lock, unless the share has no checkpoint.
+// withCheckpoint calls do with the worker's mutex held. It returns an error if the share has no checkpoint.
 func (s *Share) withCheckpoint(do func(*checkpoint)) (err error) {
 	s.locked(func() {
 		if s.w == nil && s.checkpoint == nil {
@@ -70,8 +71,8 @@ func (s *Share) withCheckpoint(do func(*checkpoint)) (err error) {
 	return err
 }
 
-// Checkpoint decodes the value that this or an earlier owner saved last. If there is none, it leaves into alone.
-// It is an error if into would round a whole number, as a float64 or an any does from 2^53 on.
+// Checkpoint decodes the value that this or an earlier owner saved last. If there is none, it leaves into unchanged. It
+// returns an error if decoding would round an integer, as a float64 or an any does from 2^53 on.
 func (s *Share) Checkpoint(into any) (found bool, err error) {
 	var value string
 	if err := s.withCheckpoint(func(c *checkpoint) { value = c.value }); err != nil || value == "" {
@@ -104,7 +105,8 @@ func (c *checkpoint) save(text string) {
 	c.markChanged()
 }
 
-// unlist gives a value a last chance that a limit has refused, or that no step has sent yet.
+// markUnlisted records that the grant has ended. It sends the value once more if a limit has rejected it, or if it was
+// never sent.
 func (c *checkpoint) markUnlisted() {
 	c.unlisted = true
 	if c.hasSaved && (c.sequence == 0 || c.refusal != "") {
@@ -112,10 +114,11 @@ func (c *checkpoint) markUnlisted() {
 	}
 }
 
-// goOnFrom takes the value of this process's run that was cut off.
+// continueFrom takes over the value from this process's earlier run, which ended when the worker was cut off.
 func (c *checkpoint) continueFrom(own *checkpoint) {
 	c.value = own.value
 	c.hasSaved = true
+	// A step sends the value with its first report, because a save without a report would delete the step's record.
 	if !own.step.begun {
 		c.markChanged()
 	}
@@ -155,7 +158,8 @@ func (s *Share) Flush(ctx context.Context) error {
 	}
 }
 
-// hurryCheckpoint has the newest save sent soon, and returns its number. The lock is held.
+// sendCheckpointSoon schedules the newest save to be sent soon, and returns its sequence number. The caller must hold
+// the worker's mutex.
 func (s *Share) sendCheckpointSoon(c *checkpoint, pace time.Duration) int64 {
 	c.flushed = c.sequence
 	if s.w != nil && c.unsettled() {

@@ -11,15 +11,17 @@ import (
 	"github.com/coordsvc/coordsvc/client/rest"
 )
 
-// maxSaveBytes is how much of a request its checkpoints may take. The rest follows at once.
+// maxSaveBytes limits the size of the checkpoints in one request. The others follow in the next request.
 const maxSaveBytes = 256 << 10
 
-// outbox sends the checkpoints of a worker's grants, until the service has answered them. The worker's lock guards it.
+// outbox keeps sending a worker's checkpoints until the service has confirmed them. It is guarded by the worker's
+// mutex.
 type outbox struct {
 	byName map[string]*checkpoint
-	// changed has the names that may be unsettled, so that a save need not look at all.
+	// changed has the subscriptions that may have unconfirmed saves, so that a request need not check all of them.
 	changed map[string]bool
-	// lost has the last values of grants that have ended without a stop order. A restored store may lack them.
+	// lost has the last values of the grants that ended without an order to stop. They are sent again, because a
+	// restored store may lack them.
 	lost map[string]rest.CheckpointSave
 	sender
 	// receiptAt is when the newest receipt arrived.
@@ -42,7 +44,7 @@ func (o *outbox) unsettled(yield func(string, *checkpoint) bool) {
 	}
 }
 
-// of returns the checkpoint of a grant, or nil.
+// lookup returns the checkpoint of a grant, or nil.
 func (o *outbox) lookup(name string, token int64) *checkpoint {
 	if c := o.byName[name]; c != nil && c.token == token {
 		return c
@@ -50,7 +52,7 @@ func (o *outbox) lookup(name string, token int64) *checkpoint {
 	return nil
 }
 
-// noteLosses looks at the grants that the newest list no longer has.
+// recordLostGrants handles the checkpoints of the grants that the newest subscription list no longer has.
 func (o *outbox) recordLostGrants(s *shareSet) {
 	for name, c := range o.byName {
 		if c.unlisted || s.listed[name] == c.token {
@@ -63,7 +65,8 @@ func (o *outbox) recordLostGrants(s *shareSet) {
 	}
 }
 
-// adopt takes the checkpoints of new grants. Under a known token, this process has the newest value itself.
+// adopt takes over the checkpoints that come with new grants. For a token that it knows already, this process has the
+// newest value itself.
 func (o *outbox) adopt(grants []rest.Grant) {
 	for _, g := range grants {
 		c := o.lookup(g.Subscription, g.FencingToken)
@@ -101,7 +104,8 @@ func (o *outbox) forget(s *shareSet) {
 	})
 }
 
-// holding names the stopped subscriptions whose next owners must wait for their last checkpoints.
+// unsavedStopped names the stopped subscriptions whose last checkpoints are unconfirmed, so that their next owners must
+// wait.
 func (o *outbox) unsavedStopped(s *shareSet) (names []string) {
 	for name := range o.unsettled {
 		if !o.ignored && s.running[name] == nil {
@@ -112,7 +116,8 @@ func (o *outbox) unsavedStopped(s *shareSet) (names []string) {
 	return names
 }
 
-// describe adds checkpoints to a heartbeat: those of stopped handlers, and those that no call for results will take.
+// addToHeartbeat adds checkpoints to a heartbeat: those of stopped handlers, and those that will not be sent in a
+// separate request.
 func (o *outbox) addToHeartbeat(m *rest.HeartbeatRequest, s *shareSet) {
 	names := o.unsavedStopped(s)
 	for _, name := range names {
@@ -128,7 +133,8 @@ func (o *outbox) addToHeartbeat(m *rest.HeartbeatRequest, s *shareSet) {
 	}
 }
 
-// waiting names unsettled checkpoints of running handlers, first those that have waited longest.
+// unsavedRunning names the running subscriptions with unconfirmed checkpoints, starting with those that have waited
+// longest.
 func (o *outbox) unsavedRunning(s *shareSet, wanted func(*checkpoint) bool) (names []string) {
 	for name, c := range o.unsettled {
 		if s.running[name] != nil && wanted(c) {
@@ -139,7 +145,7 @@ func (o *outbox) unsavedRunning(s *shareSet, wanted func(*checkpoint) bool) (nam
 	return names
 }
 
-// pack returns the saves that fit into one request, and makes the others urgent.
+// selectForRequest returns the saves that fit into one request, and makes the others urgent.
 func (o *outbox) selectForRequest(names []string) (saves []rest.CheckpointSave) {
 	room := maxSaveBytes
 	for _, name := range names {
@@ -182,7 +188,7 @@ func (c *checkpoint) toSave(name string) rest.CheckpointSave {
 	return save
 }
 
-// settle applies the response to a heartbeat that had checkpoints.
+// applyResponse applies the response to a heartbeat that had checkpoints.
 func (o *outbox) applyResponse(w *Worker, reply *rest.HeartbeatReply) {
 	if reply.Saved == nil && !o.ignored {
 		w.opts.Logger.Warn("this version of coordsvc keeps no checkpoints; upgrade the service")
@@ -211,7 +217,8 @@ func (o *outbox) applyReceipts(w *Worker, receipts []rest.CheckpointReceipt, wai
 	if waitSeconds != nil {
 		o.notBefore = time.Now().Add(seconds(*waitSeconds))
 	}
-	// Without a newer request to send, those that are left did not fit, or the store did not take them.
+	// If urgent checkpoints remain and no request is scheduled, they did not fit or the store did not take them. Send
+	// them again.
 	if o.pace == 0 && !o.calling && (waitSeconds != nil || o.usesCall()) &&
 		len(o.unsavedRunning(w.shares, (*checkpoint).urgent)) > 0 {
 		o.pace = atOnce

@@ -9,30 +9,34 @@ import (
 	"github.com/coordsvc/coordsvc/client/rest"
 )
 
-// The least times between two requests for urgent checkpoints. So a lone result leaves at once, and many leave
-// together.
+// These are the minimum intervals between two requests with checkpoints. A single result is sent at once, and many
+// results are batched.
 const (
-	// routine is for an ordinary success. It is gathered, unless the service asks a busy worker for more.
+	// routine is the interval for ordinary successes. It equals gathered, unless the service has asked a busy worker to
+	// batch for longer.
 	routine  = 3 * time.Second
 	gathered = time.Second
 	atOnce   = minLongPollGap
 )
 
-// callPause is how long heartbeats carry all checkpoints after a call for results has failed. They have the retries.
+// callPause is how long heartbeats carry all checkpoints after a separate request for them has failed, because
+// heartbeats have their own retries.
 const callPause = 10 * time.Second
 
-// overlookedAfter is when a call also takes a plain save. On a slow store, the calls leave no turn for heartbeats.
+// overlookedAfter is how long a non-urgent save may wait before a separate request includes it. On a slow store, those
+// requests leave no time for heartbeats to carry it.
 const overlookedAfter = 5 * time.Second
 
-// sender is the part of the outbox that decides when urgent checkpoints leave, and in which kind of request.
+// sender is the part of the outbox that decides when urgent checkpoints are sent, and in which kind of request.
 type sender struct {
-	// takesResults is true if the leader has the call for results, and knows steps.
+	// takesResults is true if the service supports steps, and has the separate endpoint for their results.
 	takesResults bool
 	calling      bool
-	// failedAt is zero again once a heartbeat has delivered checkpoints after callPause.
+	// failedAt is when a request to that endpoint last failed. It is reset once a heartbeat has delivered checkpoints
+	// after callPause.
 	failedAt time.Time
-	// The next request leaves pace after sentAt, but not before notBefore, which the service sets. With a pace of 0,
-	// none is wanted.
+	// The next request is sent pace after sentAt, but not before notBefore, which the service sets. A pace of 0 means
+	// that no request is needed.
 	pace              time.Duration
 	sentAt, notBefore time.Time
 	gatherUntil       time.Time
@@ -49,7 +53,8 @@ func (s *sender) untilDue() time.Duration {
 
 func (s *sender) usesCall() bool { return s.takesResults && s.failedAt.IsZero() }
 
-// followLeader reports all steps again after an upgrade of the service.
+// updateServiceSupport records whether the service accepts step results. After an upgrade of the service, it reports
+// all steps again.
 func (o *outbox) updateServiceSupport(w *Worker, takesResults bool) {
 	upgraded := takesResults && !o.takesResults
 	o.takesResults = takesResults
@@ -64,7 +69,7 @@ func (o *outbox) updateServiceSupport(w *Worker, takesResults bool) {
 	}
 }
 
-// hurry asks for a request with the urgent checkpoints.
+// requestSend schedules a request with the urgent checkpoints, at the given interval after the last one.
 func (o *outbox) requestSend(w *Worker, pace time.Duration) {
 	if o.pace == 0 || pace < o.pace {
 		o.pace = pace
@@ -105,13 +110,15 @@ func (w *Worker) sendResults() {
 	o.gatherUntil = time.Now().Add(min(seconds(*cmp.Or(reply.GatherSeconds, new(0.0))), routine))
 	holding := len(o.unsavedStopped(w.shares))
 	o.applyReceipts(w, reply.Saved, reply.CheckpointWaitSeconds)
+	// A handler has stopped meanwhile, and its next owner is waiting for the heartbeat.
 	if len(o.unsavedStopped(w.shares)) < holding {
 		w.requestHeartbeat()
 		trySignal(w.shares.changed)
 	}
 }
 
-// beginCall returns nil if no call is needed. The lock is held.
+// beginCall returns the checkpoints for a request to the results endpoint, or nil if none is needed. The caller must
+// hold the worker's mutex.
 func (o *outbox) beginCall(w *Worker) []rest.CheckpointSave {
 	if o.calling {
 		return nil

@@ -10,7 +10,7 @@ import (
 	"strings"
 )
 
-// plainJSON does not escape HTML, which would count against a limit.
+// plainJSON encodes a value without escaping HTML characters, which would make it exceed size limits sooner.
 func plainJSON(value any) (string, error) {
 	var buffer bytes.Buffer
 	encoder := json.NewEncoder(&buffer)
@@ -19,7 +19,7 @@ func plainJSON(value any) (string, error) {
 	return string(bytes.TrimSpace(buffer.Bytes())), err
 }
 
-// encodeCheckpoint returns "" for null.
+// encodeCheckpoint encodes a checkpoint as JSON, and checks its size. It returns "" for null.
 func encodeCheckpoint(value any) (string, error) {
 	switch text, err := plainJSON(value); {
 	case err != nil:
@@ -53,10 +53,10 @@ func decodeCheckpoint(text string, into any) error {
 	return nil
 }
 
-// literals matches the strings and numbers of JSON.
+// literals matches the string and number literals in JSON.
 var literals = regexp.MustCompile(`"(?:[^"\\]|\\.)*"|-?\d[\d.eE+-]*`)
 
-// longIntegers returns the whole numbers that a float64 may not hold.
+// longIntegers returns the integers in a JSON text that may be too long for a float64.
 func longIntegers(text string) (found []string) {
 	for _, literal := range literals.FindAllString(text, -1) {
 		if len(literal) > 15 && !strings.ContainsAny(literal, `".eE`) {

@@ -29,7 +29,7 @@ func (w *Worker) claim(ctx context.Context, subscription string, starting *bool)
 	return *made, nil
 }
 
-// Release gives a claim back.
+// Release releases a claim, so that another worker can take over the subscription.
 func (w *Worker) Release(ctx context.Context, id string) error {
 	_, err := request[Claim](ctx, w.replicas, func(ctx context.Context, at *rest.Client) (*http.Response, error) {
 		return at.ReleaseClaim(ctx, id)
@@ -38,17 +38,18 @@ func (w *Worker) Release(ctx context.Context, id string) error {
 }
 
 const (
-	// longestWait is how long one waiting request stays open. Envoy ends a request after 15 s by default.
+	// longestWait is how long a long poll stays open. Envoy ends a request after 15 s by default.
 	longestWait = 10 * time.Second
-	// pageSize is the most that the service lists at once.
+	// pageSize is the largest page that the service returns.
 	pageSize = 1000
-	// poll is the pause between requests for claims: they do not wait while one claim is ready and not begun.
+	// claimPollInterval is the pause between requests for the list of claims. It is needed because the service responds
+	// at once while any claim is ready but not started.
 	claimPollInterval = 300 * time.Millisecond
-	// betweenClaims lets other survivors claim their share.
+	// betweenClaims is the pause between two claims, which lets the other workers claim some orphans too.
 	betweenClaims = 10 * time.Millisecond
 )
 
-// takeOver claims what others leave.
+// takeOver claims the group's orphans until ctx ends.
 func (w *Worker) takeOver(ctx context.Context) {
 	retry := newBackoff(assumedInterval)
 	seen := &rest.OrphanList{}
@@ -74,13 +75,14 @@ func (w *Worker) takeOver(ctx context.Context) {
 	}
 }
 
-// claimOrphans claims those that the host would serve.
+// claimOrphans claims the orphans that the TakeOver callback accepts, and reports whether it got any.
 func (w *Worker) claimOrphans(ctx context.Context, orphans []rest.Orphan) (won bool, err error) {
 	names := make([]string, len(orphans))
 	for i := range orphans {
 		names[i] = orphans[i].Subscription
 	}
 	names = unique(names)
+	// So that workers do not all compete for the same orphan.
 	rand.Shuffle(len(names), func(i, j int) { names[i], names[j] = names[j], names[i] })
 	for _, name := range names {
 		would := false
@@ -135,7 +137,7 @@ func (w *Worker) awaitClaims(ctx context.Context) {
 	}
 }
 
-// unready are the ids of the claims that were not ready in the newest response.
+// unreadyClaims returns the ids of the claims that were not ready in the newest response.
 func (w *Worker) unreadyClaims() map[string]bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -150,7 +152,7 @@ func (w *Worker) unreadyClaims() map[string]bool {
 	return ids
 }
 
-// awaitWork waits until other orphans of the group can be claimed than those seen.
+// awaitWork waits until the group's claimable orphans differ from the given list, and returns them.
 func (w *Worker) awaitWork(ctx context.Context, seen *rest.OrphanList) (*rest.OrphanList, error) {
 	longest := longestWait
 	if len(seen.Items) > 0 { // TakeOver may accept later what it has declined

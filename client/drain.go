@@ -11,7 +11,8 @@ import (
 	"github.com/coordsvc/coordsvc/client/rest"
 )
 
-// drain waits for the end of the work and accompanies it: announce, OnDrain, and the word to beat that it has ended.
+// drain waits until the worker must leave. It then announces the shutdown, calls OnDrain, and tells the heartbeat loop
+// when the work has ended.
 func (w *Worker) drain(life context.Context, ended <-chan struct{}) {
 	select {
 	case <-ended:
@@ -52,7 +53,7 @@ func (w *Worker) drain(life context.Context, ended <-chan struct{}) {
 	close(w.ended)
 }
 
-// farewellTime is for how long the last message is tried from now on.
+// finalMessageWindow returns for how long the final notification is retried.
 func (w *Worker) finalMessageWindow(began time.Time, d Departure) time.Duration {
 	switch {
 	case w.opts.FarewellTimeout > 0 || d.Within == 0:
@@ -67,7 +68,7 @@ func (o *Options) farewellTimeout() time.Duration {
 	return orDefault(o.FarewellTimeout, DefaultFarewellTimeout)
 }
 
-// drained calls OnDrain; without one the worker has finished when nothing is in flight any more.
+// runOnDrain calls OnDrain. If there is none, it waits until no work is in flight.
 func (o *Options) runOnDrain(ctx context.Context, w *Worker, d Departure) error {
 	if o.OnDrain != nil {
 		return o.OnDrain(ctx, d)
@@ -88,7 +89,7 @@ func (o *Options) runOnDrain(ctx context.Context, w *Worker, d Departure) error 
 	}
 }
 
-// finished reports whether all work has stopped when drained has returned err.
+// workHasStopped reports whether all work is known to have stopped, given the error that OnDrain has returned.
 func (o *Options) workHasStopped(s *state, err error) bool {
 	if err != nil {
 		var known interface{ Finished() bool }
@@ -109,6 +110,7 @@ func (w *Worker) announce(ctx context.Context, began time.Time) {
 	if !w.hasJoined() {
 		return
 	}
+	// The work has usually ended already, so wait briefly to report both in one notification.
 	if w.departure().Within == 0 {
 		sleep(ctx, 10*time.Millisecond)
 	}
@@ -130,7 +132,8 @@ func (w *Worker) announce(ctx context.Context, began time.Time) {
 	}
 }
 
-// hurryHandOver repeats a HandOver that came before the announcement: the service counts only later heartbeats.
+// resendHandOver sends another heartbeat if HandOver was called before the shutdown was announced, because the service
+// counts only heartbeats after the announcement.
 func (w *Worker) resendHandOver() {
 	w.withLock(func(s *state) {
 		if !slices.Equal(s.stopping, s.leftWith) {
@@ -139,8 +142,8 @@ func (w *Worker) resendHandOver() {
 	})
 }
 
-// notify makes one call with a shutdown notification. Its window is what is left of the departure's; none once the
-// work has ended.
+// sendShutdown sends one shutdown notification. Its drain timeout is the time that is left, or 0 once the work has
+// ended.
 func (w *Worker) sendShutdown(ctx context.Context, began time.Time) error {
 	w.mu.Lock()
 	d := *w.state.departure
@@ -187,7 +190,8 @@ func (w *Worker) sendShutdown(ctx context.Context, began time.Time) error {
 	return err
 }
 
-// finalMessageTimeout is how long one server has for a last message. If one hangs, time is left for the next.
+// finalMessageTimeout returns the timeout for a final message to one server. It leaves time to try the next server if
+// one hangs.
 func (w *Worker) finalMessageTimeout() time.Duration {
 	if len(w.opts.Servers) == 1 {
 		return min(w.opts.RequestTimeout, w.opts.farewellTimeout())
@@ -195,12 +199,14 @@ func (w *Worker) finalMessageTimeout() time.Duration {
 	return min(w.opts.RequestTimeout, w.opts.farewellTimeout()/2, time.Second/2)
 }
 
-// acknowledgedDeparture is what was acknowledged of a departure.
+// acknowledgedDeparture records that the service has acknowledged a shutdown notification, and whether that was the
+// final one.
 type acknowledgedDeparture struct {
 	ended bool
 }
 
-// farewell reports that the drain has ended, unless the announcement did so already or found no service.
+// sendFinalNotification reports that the drain has ended, unless the first notification has said so already, or never
+// reached the service.
 func (w *Worker) sendFinalNotification(life context.Context) {
 	ctx, cancel := context.WithDeadline(life, w.farewellBy)
 	defer cancel()
@@ -243,7 +249,7 @@ func (w *Worker) sendEmptyHeartbeat(ctx context.Context) {
 	}
 }
 
-// wait is false when the context ended first.
+// sleep waits for d, and returns false if the context ends first.
 func sleep(ctx context.Context, d time.Duration) bool {
 	timer := time.NewTimer(d)
 	defer timer.Stop()

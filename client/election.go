@@ -13,15 +13,16 @@ import (
 	"github.com/coordsvc/coordsvc/client/rest"
 )
 
-// Candidacy is a worker's part in an election.
+// Candidacy configures a worker's participation in an election.
 type Candidacy struct {
-	// Name is the election's, among those of the worker's group.
+	// Name identifies the election within the worker's group.
 	Name string
-	// TTL is the lease, 1 s to 1 h: how long the election has no leader after a crash. 0: 15 s.
+	// TTL is the duration of the lease, from 1 s to 1 h. After a crash, the election has no leader for that long. The
+	// default is 15 s.
 	TTL time.Duration
-	// Lead is called when this worker leads, with the epoch for whatever it writes. It stops when its context ends,
-	// which is before another worker can lead. After a drain or Resign, the lease is renewed until it has returned.
-	// When it returns by itself, the term is given up.
+	// Lead is called when this worker becomes the leader. Send the epoch with every write, as a fencing token. Lead
+	// must stop when its context ends, which is before another worker can lead. After a drain or Resign, the lease is
+	// renewed until Lead has returned. If Lead returns by itself, the worker gives up its term.
 	Lead func(ctx context.Context, epoch int64)
 	// Once is for a job that cron starts on several machines. The candidacy ends if another process leads, if no server
 	// answers for half of TTL, or after one term. That term is not given up but runs out, so that a machine whose clock
@@ -73,26 +74,27 @@ func (w *Worker) Campaign(c Candidacy) (*Election, error) {
 	return e, nil
 }
 
-// Leads reports whether this worker leads now. Call it before each step that only the leader may do. A twentieth of the
-// lease is kept for clocks of different rates; the wall clock counts as well as the monotonic one, which may stand
+// Leads reports whether this worker leads now. Call it before each step that only the leader may take. It gives up the
+// last 5% of the lease to allow for clock drift. It checks the wall clock too, because the monotonic clock may stand
 // still while a machine sleeps.
 func (e *Election) Leads() bool { return e.remainingLease() > 0 }
 
-// Epoch is the number of the newest term of this worker; 0 before the first.
+// Epoch returns the number of this worker's newest term, or 0 before the first.
 func (e *Election) Epoch() int64 {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	return e.epoch
 }
 
-// Err is why the newest attempt got no response; nil if it got one.
+// Err returns the error of the newest attempt to acquire or renew the lease, or nil if it succeeded.
 func (e *Election) Err() error {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	return e.err
 }
 
-// Resign ends the candidacy, and the term where this worker leads. It does not wait; Done is closed when that is over.
+// Resign ends the candidacy, and gives up the term if this worker leads. It returns immediately, and Done is closed
+// when that is complete.
 func (e *Election) Resign() { e.resign() }
 
 // Done is closed when the candidacy has ended and Lead has returned.
@@ -109,7 +111,7 @@ func (e *Election) remainingLease() time.Duration {
 	return e.c.TTL - e.c.TTL/20 - elapsed
 }
 
-// set notes a term; the zero time ends it.
+// setTerm records the current term. A zero time ends it.
 func (e *Election) setTerm(epoch int64, sent time.Time) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -117,19 +119,19 @@ func (e *Election) setTerm(epoch int64, sent time.Time) {
 	e.sent = sent
 }
 
-// leadRun is one run of Lead.
+// leadRun is one call of Candidacy.Lead.
 type leadRun struct {
 	epoch int64
 	stop  context.CancelFunc
 	// running ends when Lead has returned.
 	running context.Context //nolint:containedctx // the lifetime of the term's requests
-	// expiry stops it at the end of the lease, also while a response is waited for.
+	// expiry cancels Lead at the end of the lease, even while a renewal is waiting for its response.
 	expiry *time.Timer
 	// deposed is true once the service has answered that the term is over.
 	deposed bool
 }
 
-// run stands for election until the candidacy ends.
+// run campaigns in the election until the candidacy ends.
 func (e *Election) run(ctx context.Context) {
 	began := time.Now()
 	giveUp := began.Add(e.c.TTL / 2)
@@ -154,7 +156,8 @@ func (e *Election) run(ctx context.Context) {
 			continue
 		}
 		if attempt.IsLeader && attempt.Epoch == e.Epoch() {
-			// Its release of that term may still arrive. If it led again, that release would admit a second leader.
+			// The earlier release of this term may still be in transit. If this worker led again under the same epoch,
+			// that release would admit a second leader.
 			e.release(attempt.Epoch)
 			sleep(ctx, e.untilRetry(retry, nil))
 			continue
@@ -177,8 +180,8 @@ func (e *Election) run(ctx context.Context) {
 	}
 }
 
-// missedTerm reports whether another candidate has led since began, while this one's attempts for Once failed. That
-// term may be over by now, and a new attempt would then run the job again.
+// missedTerm reports whether another candidate has led since began, while this candidate's attempts were failing. With
+// Candidacy.Once, that term may be over by now, and a new attempt would run the job a second time.
 func (e *Election) missedTerm(ctx context.Context, began time.Time) (bool, error) {
 	if !e.c.Once || e.Err() == nil {
 		return false, nil
@@ -195,7 +198,7 @@ func (e *Election) missedTerm(ctx context.Context, began time.Time) (bool, error
 	return now.EndedAt != nil && now.EndedAt.After(began), nil
 }
 
-// read returns the election.
+// read fetches the election's current state from the service.
 func (e *Election) read(ctx context.Context) (*rest.Election, error) {
 	send := func(ctx context.Context, at *rest.Client) (*http.Response, error) {
 		return at.GetElection(ctx, e.c.Name, &rest.GetElectionParams{Group: &e.w.opts.Group})
@@ -244,14 +247,16 @@ func (e *Election) serveTerm(ctx context.Context, epoch int64) {
 	if e.c.Once || leading.deposed {
 		return
 	}
-	// After an expiry too: if only the responses were lost, the renewals have kept the lease alive.
+	// Release the lease even if it seems to have expired, because renewals whose responses were lost may have kept it
+	// alive.
 	e.release(epoch)
 	if leads {
 		sleep(ctx, e.c.TTL/3) // lets another candidate have the next term
 	}
 }
 
-// renew extends the term, or ends it if the service has. Without a response, the lease so far goes on.
+// renew extends the lease, or ends the term if the service says that it is over. Without a response, the current lease
+// keeps running.
 func (e *Election) renew(leading *leadRun) (answered bool) {
 	sent := time.Now()
 	switch attempt, err := e.acquireOrRenew(leading.running, min(e.w.opts.RequestTimeout, e.c.TTL/3), false); {
@@ -313,14 +318,14 @@ func (e *Election) lead(ctx context.Context, epoch int64) *leadRun {
 	return t
 }
 
-// withdraw gives up a term that an unanswered attempt may have begun.
+// withdraw releases the lease after a request got no response, because that request may have acquired it.
 func (e *Election) withdraw(failure error) {
 	if refusalOf(failure) == nil && e.w.life.Err() == nil {
 		e.release(0)
 	}
 }
 
-// release ends this candidate's term. The epoch 0 means any.
+// release gives up this candidate's term. An epoch of 0 matches any term.
 func (e *Election) release(epoch int64) {
 	ctx, cancel := context.WithTimeout(context.Background(), e.w.opts.farewellTimeout())
 	defer cancel()

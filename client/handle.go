@@ -14,8 +14,8 @@ import (
 	"github.com/coordsvc/coordsvc/client/rest"
 )
 
-// handling is what the callbacks have received; only their goroutine has it. It holds no more than the newest response
-// does, but for what was in the one before.
+// callbackRunner remembers what the callbacks have been told, so that each change is reported once. Only the callbacks'
+// goroutine uses it.
 type callbackRunner struct {
 	w          *Worker
 	status     PeerStatus
@@ -29,14 +29,14 @@ type callbackRunner struct {
 // ownClaim is a claim of this worker.
 type ownClaim struct {
 	Claim
-	// begun: OnClaim was called and had no error.
+	// begun is true once OnClaim has returned without an error.
 	begun bool
-	// refused: OnClaim had an error, the claim is to be released.
+	// refused is true if OnClaim has returned an error, so that the claim must be released.
 	refused bool
 }
 
-// handle calls the handlers, one after the other, about the newest response. Responses that arrive meanwhile are left
-// out but for the newest.
+// runCallbacks calls the callbacks for the newest heartbeat response, one after the other. If several responses arrive
+// meanwhile, it skips all but the newest.
 func (w *Worker) runCallbacks(life context.Context) {
 	h := &callbackRunner{w: w, claims: map[string]*ownClaim{}, taken: map[string]bool{}, directives: map[string]bool{}}
 	ctx, cancel := context.WithCancel(life)
@@ -74,7 +74,7 @@ func (h *callbackRunner) notifyStatus(ctx context.Context, status PeerStatus) {
 	}
 }
 
-// notifyLost stops what other processes have taken over.
+// notifyLost stops the subscriptions that other processes have taken over.
 func (h *callbackRunner) notifyLost(ctx context.Context, losses []Loss) {
 	logged := h.lost
 	call := h.w.opts.OnClaimLost
@@ -84,7 +84,7 @@ func (h *callbackRunner) notifyLost(ctx context.Context, losses []Loss) {
 		if !logged[l.Subscription] {
 			h.w.opts.Logger.Warn("subscription was taken over", "subscription", l.Subscription, "holder", l.Holder)
 		}
-		// A response may be to a heartbeat from before the subscription was stopped.
+		// The response may belong to a heartbeat that was sent before the subscription was stopped.
 		if call == nil || !slices.Contains(h.w.Subscriptions(), l.Subscription) {
 			continue
 		}
@@ -133,7 +133,7 @@ func (h *callbackRunner) notifyClaims(ctx context.Context, claims []Claim) {
 	}
 }
 
-// begin starts what was claimed, once.
+// startClaimed calls OnClaim for a claim that is ready, unless it has done so before.
 func (h *callbackRunner) startClaimed(ctx context.Context, known *ownClaim) {
 	call := h.w.opts.OnClaim
 	if call == nil || !known.Ready || known.begun || !h.replaceInheritedToken(ctx, known) {
@@ -159,7 +159,8 @@ func (h *callbackRunner) startClaimed(ctx context.Context, known *ownClaim) {
 	}
 }
 
-// replaceInheritedToken reports whether the claim's token is fit for a start. If not, the next response tries again.
+// replaceInheritedToken renews a claim whose fencing token is from before a failover, and reports whether the work may
+// start. If not, it is retried after the next response.
 func (h *callbackRunner) replaceInheritedToken(ctx context.Context, known *ownClaim) bool {
 	if known.Inherited == nil || !*known.Inherited || known.refused {
 		return true
@@ -176,8 +177,8 @@ func (h *callbackRunner) replaceInheritedToken(ctx context.Context, known *ownCl
 	return true
 }
 
-// over looks at a claim that a response did not have any more: another replica may be a moment behind, so its
-// record decides.
+// confirmClaimEnded checks whether a claim that is missing from a response has really ended, and stops its work if so.
+// It fetches the claim, because the replica that responded may be slightly behind.
 func (h *callbackRunner) confirmClaimEnded(ctx context.Context, known *ownClaim) bool {
 	send := func(ctx context.Context, at *rest.Client) (*http.Response, error) {
 		return at.GetClaim(ctx, known.ID)
@@ -237,11 +238,12 @@ func (w *Worker) callSafely(name string, call func()) {
 	})
 }
 
-// contained calls the host's code; a panic of it is an error.
+// callWithRecover calls the user's code, and converts a panic into an error.
 func (w *Worker) callWithRecover(name string, call func() error) (err error) {
 	defer func() {
 		if p := recover(); p != nil {
 			err = fmt.Errorf("%s: panic: %v", name, p)
+			// A string can be found in the source, but any other value needs its location.
 			if _, worded := p.(string); !worded {
 				err = fmt.Errorf("%s: panic: %.120s%s", name, fmt.Sprint(p), placeOfPanic())
 			}

@@ -16,7 +16,7 @@ func DefaultInstanceID() string {
 	return orDefault(host, "worker") + "-" + strconv.Itoa(os.Getpid())
 }
 
-// InstanceID is the id under which the worker reports now: see DefaultInstanceID.
+// InstanceID returns the id that the worker currently reports under. It can change: see DefaultInstanceID.
 func (w *Worker) InstanceID() string { return *w.id.Load() }
 
 func (w *Worker) changeInstanceID() {
@@ -31,8 +31,8 @@ var incarnations = struct { //nolint:gochecknoglobals // it describes the proces
 	started map[string]int
 }{process: time.Now().UTC().Format("20060102T150405Z") + "-" + randomText(10), started: map[string]int{}}
 
-// nextIncarnation is new within a group, and shared with this process's workers in other groups. So the service takes
-// their broken connections for one crash.
+// nextIncarnation returns an incarnation that is new within the group. This process's workers in other groups get the
+// same one, so that the service counts their broken connections as one crash.
 func nextIncarnation(group string) string {
 	incarnations.Lock()
 	defer incarnations.Unlock()

@@ -15,7 +15,8 @@ import (
 	"github.com/coordsvc/coordsvc/client/rest"
 )
 
-// A lifeline that ends within briefLifeline was refused, as behind a proxy. The pause after it grows fourfold.
+// A lifeline that closes within briefLifeline was probably refused, as behind a proxy. The pause before the next
+// attempt then grows fourfold, up to longestLifelinePause.
 const briefLifeline, longestLifelinePause = 5 * time.Second, 10 * time.Minute
 
 // lifeline is a connection that stays open and unused while the worker runs. If the process dies, its kernel closes the
@@ -31,8 +32,8 @@ type lifeline struct {
 	pause time.Duration
 }
 
-// keep opens the lifeline at the server that has answered last, unless it is open. A caller's own HTTP client may reach
-// the service in any way, so it gets none.
+// ensureOpen opens the lifeline to the server that responded last, unless it is open. It does nothing if the caller has
+// supplied an HTTP client, which may reach the service by any route.
 func (l *lifeline) ensureOpen(ctx context.Context) {
 	if l.w.opts.HTTPClient != nil || l.busy.Load() && l.id == l.w.InstanceID() {
 		return
@@ -65,7 +66,8 @@ func (l *lifeline) close() {
 	l.attempt.Wait()
 }
 
-// hold returns when the connection has ended. Once connected it has no timeout, which would look like a crash.
+// hold opens the connection, and returns when it has closed. It sets no timeout after connecting, because closing the
+// connection would look like a crash.
 func (l *lifeline) hold(ctx context.Context) error {
 	target, err := url.Parse(l.w.replicas.currentServer())
 	if err != nil {
@@ -89,6 +91,7 @@ func (l *lifeline) hold(ctx context.Context) error {
 	if err := l.send(ctx, conn, target); err != nil {
 		return err
 	}
+	// Read the response, or the kernel would close with a reset, which the service ignores.
 	_, err = io.Copy(io.Discard, conn)
 	return err
 }

@@ -29,7 +29,8 @@ const (
 	editedAtOnce = 200
 )
 
-// NewMembers uses the Servers, the Group and the credentials of the options. The token needs the scope operator.
+// NewMembers returns a client for a group's members. It uses the Servers, the Group and the credentials of the options.
+// The token needs the scope operator.
 func NewMembers(o Options) (*Members, error) {
 	o.RequestTimeout = orDefault(o.RequestTimeout, editTimeout)
 	o, r, err := connectWithoutWorker(o)
@@ -51,7 +52,7 @@ func (m *Members) Add(ctx context.Context, name string, config any) error {
 	return m.edit(ctx, rest.MemberEdit{Put: &[]rest.Member{member}}, new(Changes))
 }
 
-// Remove removes members. It ignores a name that is none.
+// Remove removes members. It ignores names that are not members.
 func (m *Members) Remove(ctx context.Context, names ...string) error {
 	for part := range slices.Chunk(slices.Compact(slices.Sorted(slices.Values(names))), editedAtOnce) {
 		if err := m.edit(ctx, rest.MemberEdit{Remove: &part}, new(Changes)); err != nil {
@@ -90,10 +91,11 @@ func (m *Members) list(ctx context.Context, prefix string) (map[string]rest.Memb
 	}
 }
 
-// maxWaits is how often one request waits for the rate limit.
+// maxWaits is how often one request is retried after hitting the rate limit.
 const maxWaits = 10
 
-// askPatiently waits out the rate limit, or a large Sync would never end. Other limits ask for longer waits.
+// requestWithRateLimitRetry retries a request that hits the rate limit, because a large Sync could otherwise never
+// finish. It does not retry after other limits, which ask for longer waits.
 func requestWithRateLimitRetry[T any](ctx context.Context, at *replicas, send call) (*T, error) {
 	for waits := 0; ; waits++ {
 		response, err := request[T](ctx, at, send)
@@ -110,7 +112,8 @@ func requestWithRateLimitRetry[T any](ctx context.Context, at *replicas, send ca
 	}
 }
 
-// editAnswer has a pointer, so that a proxy's empty object is no success.
+// editResponse is the response to an edit. Added is a pointer, so that an empty JSON object from a proxy is not
+// mistaken for a success.
 type editResponse struct {
 	Added   *int `json:"added"`
 	Changed int  `json:"changed"`

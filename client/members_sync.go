@@ -16,7 +16,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model/ranges"
 )
 
-// ErrRemovesMost is returned by Sync, which has changed nothing then.
+// ErrRemovesMost is returned by Sync if it would remove more than half of the members. Nothing has been changed in that
+// case.
 var ErrRemovesMost = errors.New("client: the sync would remove more than half of the members")
 
 // InvalidRowsError is returned by Sync after it has applied all other rows.
@@ -34,13 +35,13 @@ func (e *InvalidRowsError) Unwrap() error {
 	return e.Rows[slices.Min(slices.Collect(maps.Keys(e.Rows)))]
 }
 
-// SyncOptions are those of SyncWith.
+// SyncOptions configures SyncWith.
 type SyncOptions struct {
 	// Force allows the removal of more than half of the members.
 	Force bool
 	// DryRun changes nothing, and returns what would change if the service accepts every row.
 	DryRun bool
-	// Check makes a row invalid by returning an error. config is JSON.
+	// Check, if set, validates each row, and makes it invalid by returning an error. config is the row's JSON.
 	Check func(name, config string) error
 	// OnRemove is called for each member that has been removed, or would be.
 	OnRemove func(name string)
@@ -80,12 +81,12 @@ func (m *Members) SyncWith(ctx context.Context, pattern string, table map[string
 	return s.total, err
 }
 
-// syncing is one call of SyncWith.
+// memberSync holds the state of one call of SyncWith.
 type memberSync struct {
 	members *Members
 	opts    SyncOptions
 	had     map[string]rest.Member
-	// gone has the members that are still to be removed, and that no row resembles.
+	// gone has the members that are still to be removed, except those that nearly match a row's name.
 	gone    []string
 	invalid *InvalidRowsError
 	total   Changes
@@ -118,7 +119,8 @@ func (s *memberSync) run(ctx context.Context, table map[string]any) error {
 	return nil
 }
 
-// resembling divides names by whether a row has them, apart from case and white space at the ends.
+// splitByNearMatch splits names into those that match a row's name if case and surrounding white space are ignored, and
+// the others.
 func splitByNearMatch[T any](names []string, rows map[string]T) (like, unlike []string) {
 	isBlank := func(r rune) bool { return unicode.IsSpace(r) || r == '\ufeff' }
 	fold := func(name string) string { return strings.ToLower(strings.TrimFunc(name, isBlank)) }
@@ -154,8 +156,8 @@ func (s *memberSync) encode(table map[string]any) (rows []rest.Member) {
 	return rows
 }
 
-// putValid halves a refused request until it has found the invalid rows. With each new name it removes an old one, so a
-// full group has room, and a refused request removes nothing.
+// putValid stores rows, and bisects a rejected request to find the invalid ones. Each request also removes as many old
+// members as it adds new ones, so that a full group has room, and a rejected request removes nothing.
 func (s *memberSync) putValid(ctx context.Context, rows []rest.Member) error {
 	replaced := 0
 	for _, row := range rows {
@@ -195,7 +197,8 @@ func (s *memberSync) edit(ctx context.Context, put []rest.Member, remove []strin
 	return nil
 }
 
-// pretend counts an edit here. If it asked the service for a dry run, an older one would carry the edit out.
+// countDryRun counts the changes of an edit locally. It does not ask the service for a dry run, because an older
+// service would apply the edit.
 func (s *memberSync) countDryRun(put []rest.Member, remove []string) {
 	s.total.Removed += len(remove)
 	for _, row := range put {
@@ -207,7 +210,7 @@ func (s *memberSync) countDryRun(put []rest.Member, remove []string) {
 	}
 }
 
-// storedConfig sorts the keys, as the service does before it compares configs.
+// storedConfig returns a member's config with sorted keys, which is how the service compares configs.
 func storedConfig(m rest.Member) string {
 	if m.Config == nil {
 		return "null"

@@ -8,12 +8,13 @@ import (
 	"github.com/coordsvc/coordsvc/client/rest"
 )
 
-// message is the next heartbeat. It never says that nothing is left while the worker drains: the service would take
-// that for the end.
+// buildHeartbeat returns the next heartbeat. During a drain, it never reports that no work is left, because the service
+// would take that as the end of the drain.
 func (w *Worker) buildHeartbeat() *rest.HeartbeatRequest {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	// After a pause, the timer may not have fired yet. The heartbeat must not report work that is about to stop.
+	// After a pause of the process, the cut-off timer may not have fired yet. Check now, so that the heartbeat does not
+	// report work that is about to stop.
 	if w.shares != nil && w.shares.stopWhenCutOff && w.shares.listed != nil {
 		w.checkCutOff()
 	}
@@ -52,13 +53,13 @@ func nilIfZero[T comparable](value T) *T {
 	return &value
 }
 
-// The service refuses a whole heartbeat for one number out of range, and the worker would turn stale. So the worker
-// limits its numbers itself.
+// The service rejects a whole heartbeat if one number is out of range, and the worker would then turn stale. So the
+// worker clamps its numbers itself.
 
-// count limits a counter to what every JSON reader can hold exactly.
+// clampCount limits a counter to the range that every JSON parser can represent exactly.
 func clampCount(n int64) *int64 { return new(min(max(n, 0), 1<<53-1)) }
 
-// loadFactor returns nil for a value that is no load, such as the result of 0/0.
+// loadFactor returns nil for a value that is not a valid load, such as NaN, and otherwise a pointer to it.
 func loadFactor(f float64) *float64 {
 	if math.IsNaN(f) || math.IsInf(f, 0) || f < 0 {
 		return nil

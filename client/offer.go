@@ -9,7 +9,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model/ranges"
 )
 
-// offer finds the handler of a subscription. It expands no range, so its size does not depend on theirs.
+// handlerTable maps subscriptions to their handlers. It does not expand ranges, so a large range costs no extra memory.
 type handlerTable struct {
 	canServe []string
 	// ranges has the names and the closed ranges.
@@ -54,7 +54,8 @@ func newHandlerTable(handlers map[string]Handler) (*handlerTable, error) {
 	return o, nil
 }
 
-// handlerOf prefers a name or a closed range, and then the open range with the longest prefix. It may return nil.
+// handlerOf returns the handler for a subscription, or nil. It prefers an exact name or a closed range, and then the
+// open range with the longest prefix.
 func (o *handlerTable) handlerOf(name string) (handler Handler, index string) {
 	for _, r := range o.ranges {
 		if index, found := r.Find(name); found {

@@ -45,20 +45,24 @@ const (
 
 // Options set the worker's identity and callbacks. Servers and InstanceID are required.
 type Options struct {
-	// Servers are the URLs of replicas, or of a load balancer before them; the first one that answers is kept.
+	// Servers are the URLs of the replicas, or of a load balancer in front of them. The worker keeps using the first
+	// one that responds.
 	Servers []string
-	// Group is the workload; empty: "default". InstanceID is the worker's name, unique in the group.
+	// Group names the workload, and defaults to "default". InstanceID is the worker's name, which must be unique in the
+	// group.
 	Group, InstanceID string
-	// Incarnation is new for every start of the process. Empty: generated.
+	// Incarnation identifies this start of the process. If it is empty, one is generated.
 	Incarnation string
-	// CrashCause says why the previous process with this id has crashed, if that is known. The runs that it had show
-	// it.
+	// CrashCause says why the previous process with this id crashed, if that is known. It appears in the history of
+	// that process's runs.
 	CrashCause string
-	// Subscriptions are what the worker serves at first, Labels what it can be found by.
+	// Subscriptions are the names that the worker serves at first. Labels describe the worker, and can be used to
+	// filter workers.
 	Subscriptions []string
 	Labels        map[string]string
-	// Handlers make the worker take its subscriptions from the service; see Run. Set the label "version" with them, so
-	// that a rollout moves each subscription once. Capacity is the most that it takes; 0 is the service's limit.
+	// Handlers make the worker take its subscriptions from the service; see Run. Also set the label "version", so that
+	// a rollout moves each subscription only once. Capacity is the most subscriptions that the worker takes, and 0
+	// means the service's limit.
 	Handlers map[string]Handler
 	Capacity int
 	// Staged is for handlers that are slow to start. Each loads its state, calls Share.Own for its token, and later
@@ -67,10 +71,10 @@ type Options struct {
 	// Grace is how long a handler may go on after Share.Stopping, until its context ends. The drain's deadline cuts it
 	// short. 0 means none, except for a Step: see DefaultStepGrace.
 	Grace time.Duration
-	// AtOnce is the most steps that run at a time, and the most staged handlers that load. 0 is no limit.
+	// AtOnce limits how many steps run at a time, and how many staged handlers load at a time. 0 means no limit.
 	AtOnce int
 	// JoinLater makes the worker send no heartbeat and no notification until Join is called. It can campaign meanwhile,
-	// so a candidate that never leads is no peer.
+	// so a candidate that never leads does not appear as a worker.
 	JoinLater bool
 	// Transient is for one run of a job. Unless it fails, the service emits no events for it, and soon forgets it.
 	Transient bool
@@ -78,10 +82,10 @@ type Options struct {
 	// Token is sent as a bearer token. TokenFile is a file with one, read again for each request, so that it
 	// may be replaced.
 	Token, TokenFile string
-	// CAFile holds the PEM certificates that the servers' are checked against; empty: the system's.
-	// It may be replaced while the program runs.
+	// CAFile is a PEM file with the certificate authorities that verify the servers. If it is empty, the system's are
+	// used. The file may be replaced while the program runs.
 	CAFile string
-	// HTTPClient makes the requests; nil: one of the worker's own. Its redirects are not followed. If a request
+	// HTTPClient makes the requests. If it is nil, the worker creates its own. Redirects are not followed. If a request
 	// times out, the worker closes that connection and the idle ones.
 	HTTPClient *http.Client
 	// RequestTimeout is how long one server has to answer.
@@ -94,25 +98,28 @@ type Options struct {
 	// Logger receives failures; nil discards them.
 	Logger *slog.Logger
 
-	// OnDrain ends the work. Its context ends with the drain window; heartbeats continue until it returns.
-	// With an error the worker leaves as failed (health_failure), with the Metadata() map[string]any of the error if it
-	// has that method. After an error work may still run, so the next owners wait for a heartbeat timeout, unless the
-	// error has a method Finished() bool that returns true. Nil: the worker has finished once InFlight is 0.
+	// OnDrain must stop the work. Its context ends with the drain window, and heartbeats continue until it returns. If
+	// OnDrain is nil, the worker has finished once InFlight is 0.
+	//
+	// If it returns an error, the worker leaves with the intent health_failure, and with the error's metadata if the
+	// error has a method Metadata() map[string]any. Work may still be running after an error, so the next owners wait
+	// for a heartbeat timeout, unless the error has a method Finished() bool that returns true.
 	OnDrain func(ctx context.Context, d Departure) error
-	// TakeOver reports whether this worker wants an unclaimed orphan of its group. The worker claims orphans in
-	// random order, because all survivors see the same list. Nil: it claims only through Claim.
+	// TakeOver reports whether this worker wants an unclaimed orphan of its group. The worker claims orphans in random
+	// order, because all survivors see the same list. If TakeOver is nil, the worker claims only through Claim.
 	TakeOver func(subscription string) bool
 	// OnClaim is called once for each claim that is ready. It starts the work and returns. If it returns nil, the
 	// worker reports the subscription from then on. After an error, it releases the claim. Send the claim's token
 	// with each write.
 	OnClaim func(ctx context.Context, c Claim) error
 	// OnClaimLost is called for a claim that ended before it was reported, and for a subscription that another process
-	// took over, such as after a pause of this one. It stops that work, which the worker no longer reports. For a
-	// subscription that was taken over, the claim has no ID and names the new holder and its token. Nil: the worker
-	// logs the loss and goes on reporting the subscription, so that operators see the conflict.
+	// took over, such as after a pause of this one. It must stop that work, which the worker no longer reports. For a
+	// subscription that was taken over, the claim has no ID and names the new holder and its token. If OnClaimLost is
+	// nil, the worker logs the loss and goes on reporting the subscription, so that operators see the conflict.
 	OnClaimLost func(ctx context.Context, c Claim)
-	// OnAssignment is called for work that this worker is asked to take. Without an error it is acknowledged and
-	// reported; with one it is offered again with the next heartbeat. Nil: assignments are left alone and expire.
+	// OnAssignment is called for work that this worker is asked to take. If it returns nil, the worker acknowledges the
+	// assignment and reports its subscriptions. After an error, it is called again with the next heartbeat. If
+	// OnAssignment is nil, assignments are ignored and expire.
 	OnAssignment func(ctx context.Context, a Assignment) error
 	// OnDirective receives an operator's requests. The worker drains on request in any case.
 	OnDirective func(ctx context.Context, d Directive)
@@ -124,21 +131,21 @@ type Options struct {
 
 // Departure says why and within what time a worker leaves.
 type Departure struct {
-	// Intent; empty: graceful.
+	// Intent is the reason for leaving. The default is Graceful.
 	Intent Intent
-	// Within is the drain window; 0: the worker is gone at once.
+	// Within is how long the drain may take. With 0, the worker leaves at once.
 	Within time.Duration
 	// Metadata is included in the event.
 	Metadata map[string]any
 }
 
-// Validate names what is wrong with the options; Start does so as well.
+// Validate returns an error if the options are invalid. Start performs the same check.
 func (o Options) Validate() error {
 	_, err := o.withDefaults()
 	return err
 }
 
-// withDefaults is the options as they are used.
+// withDefaults validates the options, and returns a copy with the defaults filled in.
 func (o Options) withDefaults() (Options, error) {
 	if len(o.Servers) == 0 {
 		return o, errors.New("client: Options.Servers is empty; name at least one URL such as http://127.0.0.1:8080")

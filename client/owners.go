@@ -33,7 +33,7 @@ type Owners struct {
 	mu      sync.Mutex
 	version int64
 	byName  map[string]*rest.Owner
-	// failure is why no map has arrived yet, or why none will any more.
+	// failure is why no map has arrived yet, or why the watch has ended.
 	failure error
 	// changed is closed and replaced at each change.
 	changed chan struct{}

@@ -2,8 +2,8 @@ package client
 
 import "time"
 
-// readyForGood is how long a worker must have been ready to stay so. A poison message that arrives long after a
-// rollout must not take all workers out of service.
+// readinessLatchAfter is how long a worker must have been ready to stay ready for good. Otherwise a poison message that
+// arrives long after a rollout could take all workers out of service.
 const readinessLatchAfter = 10 * time.Minute
 
 // Ready reports whether a heartbeat was answered, and the newest response does not say that this worker's version is
@@ -14,7 +14,7 @@ func (w *Worker) Ready() bool {
 	return !w.state.readySince.IsZero()
 }
 
-// noteReadiness applies a response. The lock is held.
+// updateReadiness updates the readiness after a heartbeat response. The caller must hold the worker's mutex.
 func (s *state) updateReadiness(versionFailing bool) {
 	switch {
 	case s.readySince.IsZero():

@@ -20,19 +20,19 @@ import (
 	"github.com/coordsvc/coordsvc/internal/transport/redial"
 )
 
-// maxResponse bounds what is read of a response: a peer's claims and assignments are a few KiB.
+// maxResponse limits the size of a response that is read. A usual one has a few KiB.
 const maxResponse = 8 << 20
 
 const connectTimeout = 30 * time.Second
 
-// replicas are the servers of the list. Every request of a worker is idempotent, so a server that gave no response
-// is not asked what became of it: the next one is.
+// replicas sends requests to the configured servers, with failover. All of a worker's requests are idempotent, so one
+// that got no response is simply repeated at the next server.
 type replicas struct {
 	names, routes []string
 	servers       []*rest.Client
 	timeout       time.Duration
 	http          *http.Client
-	// trust is nil with a caller's own HTTP client.
+	// trust is the TLS configuration, or nil if the caller has supplied an HTTP client.
 	trust *tls.Config
 	roots *certs.Authorities
 	// current is the server that answered last.
@@ -49,13 +49,14 @@ func newReplicas(o Options) (*replicas, error) {
 	if base == nil {
 		// In an outage, each attempt needs a new connection. A resumed session spares the server a signature.
 		trust = &tls.Config{MinVersion: tls.VersionTLS12, ClientSessionCache: tls.NewLRUClientSessionCache(0)}
-		// With HTTP/2, giving up one request's connection would also break the held heartbeat.
+		// Use HTTP/1.1, because with HTTP/2, closing a timed-out request's connection would also break the long-polling
+		// heartbeat.
 		var http1 http.Protocols
 		http1.SetHTTP1(true)
 		base = &http.Client{Transport: &http.Transport{
 			TLSClientConfig: trust.Clone(), Proxy: http.ProxyFromEnvironment, MaxIdleConnsPerHost: 4,
 			IdleConnTimeout: time.Minute, Protocols: &http1,
-			// net/http goes on connecting after a request has timed out.
+			// net/http keeps connecting after a request has timed out, so the dialer needs its own timeout.
 			DialContext: (&net.Dialer{Timeout: connectTimeout}).DialContext, TLSHandshakeTimeout: connectTimeout,
 		}}
 	}
@@ -99,39 +100,39 @@ func authorize(token, file string) rest.RequestEditorFn {
 	}
 }
 
-// answering is the server that answered last.
+// currentServer returns the URL of the server that responded last.
 func (r *replicas) currentServer() string { return r.names[r.current.Load()] }
 
-// passOver makes the next call begin at the next server, because the current one has not answered in time.
+// skipCurrent makes the next call begin at the next server, because the current one has not answered in time.
 func (r *replicas) skipCurrent() { r.current.Store((r.current.Load() + 1) % int64(len(r.servers))) }
 
 type (
 	call func(ctx context.Context, at *rest.Client) (*http.Response, error)
-	// waitingCall asks the server to delay its response if waits is true.
+	// longPollCall sends a request, and asks the server to delay its response if waits is true.
 	longPollCall func(ctx context.Context, at *rest.Client, waits bool) (*http.Response, error)
 )
 
-// ask sends a request to the server that responded last, and fails over to the others until one responds.
+// request sends a request to the server that responded last, and fails over to the others until one responds.
 func request[T any](ctx context.Context, r *replicas, do call) (*T, error) {
 	return requestWithTimeout[T](ctx, r, r.timeout, do)
 }
 
-// askWithin is ask with another limit for each server.
+// requestWithTimeout is like ask, with the given timeout for each server.
 func requestWithTimeout[T any](ctx context.Context, r *replicas, limit time.Duration, do call) (*T, error) {
 	return requestWithFailover[T](ctx, r, requestTimeouts{limit: limit},
 		func(ctx context.Context, at *rest.Client, _ bool) (*http.Response, error) { return do(ctx, at) })
 }
 
-// askAndWait is ask for a long poll. Only the first server is asked to wait.
+// longPoll is like ask, for a long poll. Only the first server is asked to delay its response.
 func longPoll[T any](ctx context.Context, r *replicas, hold time.Duration, do longPollCall) (*T, error) {
 	return requestWithFailover[T](ctx, r, requestTimeouts{limit: r.timeout, hold: hold}, do)
 }
 
-// patience has the timeouts of a request.
+// requestTimeouts has the timeouts of a request.
 type requestTimeouts struct {
-	// limit is for each server. The first has hold in addition.
+	// limit is the timeout for each server. The first server gets hold on top of it, for a long poll.
 	limit, hold time.Duration
-	// until is when the call stops going on to the next server; zero for never.
+	// until is the time after which no further server is tried, or zero for no limit.
 	until time.Time
 }
 
@@ -157,8 +158,8 @@ func requestWithFailover[T any](ctx context.Context, r *replicas, p requestTimeo
 	return nil, failed
 }
 
-// waitAtTwo sends a long poll to two servers, and returns the first response. So a server that begins to hang delays
-// nothing. The other request ends by itself, because cancelling it would close its connection.
+// longPollTwoServers sends a long poll to two servers, and returns the first response. So a server that begins to hang
+// delays nothing. The other request ends by itself, because cancelling it would close its connection.
 func longPollTwoServers[T any](ctx context.Context, r *replicas, hold time.Duration, do call) (*T, error) {
 	type result struct {
 		at       int64
@@ -190,7 +191,7 @@ func longPollTwoServers[T any](ctx context.Context, r *replicas, hold time.Durat
 	return nil, failed
 }
 
-// isOutage reports whether a call has failed, other than by the service's own refusal.
+// isOutage reports whether a request has failed for any other reason than a rejection by the service.
 func isOutage(err error) bool { return err != nil && refusalOf(err) == nil }
 
 // outageAt returns the error of a server that gave no usable response. It closes the idle connections after an error
@@ -217,7 +218,7 @@ func requestOne[T any](ctx context.Context, server *rest.Client, limit time.Dura
 	return readResponse[T](resp, text)
 }
 
-// route names a server for errors, with the proxy that the environment sets for it.
+// describeRoute returns a server's URL for error messages, together with the proxy that the environment sets for it.
 func describeRoute(server string, through *http.Client) string {
 	transport, standard := through.Transport.(*http.Transport)
 	target, err := url.Parse(server)

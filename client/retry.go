@@ -10,7 +10,7 @@ import (
 // firstRetry is the first wait after a failure; the next ones double.
 const firstRetry = 200 * time.Millisecond
 
-// retries returns the waits after consecutive failures of a request. They double until they reach longest.
+// newBackoff returns the waits after consecutive failures of a request. They double until they reach longest.
 func newBackoff(longest time.Duration) *backoff.ExponentialBackOff {
 	return &backoff.ExponentialBackOff{
 		InitialInterval: firstRetry, RandomizationFactor: 0.5, Multiplier: 2, MaxInterval: longest,
@@ -29,13 +29,15 @@ func beforeDeadline(wait time.Duration, deadline time.Time) time.Duration {
 }
 
 const (
-	// briefOutage is an outage that an orderly stop outlasts. `docker stop` waits 10 s.
+	// briefOutage is how long a stopping worker keeps retrying during an outage. It is below the 10 s after which
+	// `docker stop` kills the process.
 	briefOutage = 8 * time.Second
-	// briefRetry is the longest wait during such an outage, because work may be waiting for this worker.
+	// briefRetry is the longest wait between retries early in an outage, because other workers may be waiting for this
+	// one's work.
 	briefRetry = 600 * time.Millisecond
 )
 
-// duringBriefOutage shortens a wait while an outage is still brief.
+// duringBriefOutage shortens a wait to about briefRetry, if the outage has lasted less than briefOutage.
 func duringBriefOutage(wait time.Duration, began time.Time) time.Duration {
 	if time.Since(began) >= briefOutage {
 		return wait

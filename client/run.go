@@ -16,16 +16,18 @@ type Handler func(ctx context.Context, share *Share) error
 // Share is one subscription that this worker owns.
 type Share struct {
 	Subscription string
-	// Index is its number in a range, such as "3" for invoices-3 of invoices-{0..15}; "" for a plain name.
+	// Index is the subscription's number within its range, such as "3" for invoices-3 of invoices-{0..15}. It is "" for
+	// a plain name.
 	Index string
-	// Config is the JSON that was added with its member, or "". It never changes: a new one restarts the handler.
+	// Config is the JSON config of the subscription's member, or "". It never changes, because a new config restarts
+	// the handler.
 	Config string
 	// Token is the fencing token. Store it before you read the subscription's position, and send it with each write.
 	// With Options.Staged, it is 0 until Own has returned.
 	Token int64
 
 	w *Worker
-	// granted is the token, also before Own. It is 0 while the previous owner still serves.
+	// granted is the fencing token, even before Own is called. It is 0 while the previous owner still serves.
 	granted int64
 	// ownable is closed when granted is set. awaited is true once Own was called.
 	ownable chan struct{}
@@ -35,14 +37,14 @@ type Share struct {
 	reports  int64
 	work     rest.Work
 	deadline time.Time
-	// checkpoint is nil while the share is being prepared, and if the service keeps none.
+	// checkpoint is nil while the share is being prepared, and if the service is too old to store checkpoints.
 	checkpoint *checkpoint
-	// asked is closed when the handler should stop, and cancelled when its context ends. limitedBy names the setting
-	// that has chosen the time between them.
+	// asked is closed when the handler should stop, and cancelled is closed when its context ends. limitedBy names the
+	// setting that determines the time between the two.
 	asked, cancelled <-chan struct{}
 	limitedBy        string
 	why              Stop
-	// loop is nil unless the handler is a step. unproved is true until one that was due at the start has succeeded.
+	// loop is nil unless the handler is a step. unproved is true until a step that was due at the start has succeeded.
 	loop     *stepLoop
 	unproved bool
 	nextIn   *time.Duration
@@ -89,7 +91,8 @@ func (s *Share) Ready() {
 	}
 }
 
-// endStart returns false before Own. The lock is held.
+// endStart marks a staged handler as started. It returns false if Own has not been called. The caller must hold the
+// worker's mutex.
 func (s *Share) endStart() (owned bool) {
 	owned = s.Token != 0
 	if owned && s.starting {
@@ -109,8 +112,9 @@ func (s *Share) Deadline() (deadline time.Time, ok bool) {
 	return s.deadline, !s.deadline.IsZero()
 }
 
-// Report says how far the subscription is. behind is the age of the oldest message that is not handled; 0 for none.
-// The next heartbeat carries it, so it may be called for every message. After Own, it implies Ready.
+// Report reports the subscription's progress. behind is the age of the oldest unhandled message, or 0 if there is none.
+// The values are only sent with the next heartbeat, so Report may be called for every message. After Own, it implies
+// Ready.
 func (s *Share) Report(position int64, behind time.Duration) {
 	if s.w == nil { // a handler's unit tests create shares without a worker
 		return
@@ -123,7 +127,7 @@ func (s *Share) Report(position int64, behind time.Duration) {
 	})
 }
 
-// countReport needs the lock.
+// countReport counts a sign of progress. The caller must hold the worker's mutex.
 func (s *Share) countReport() {
 	s.reports++
 	s.work.Reports = new(s.reports)
@@ -132,8 +136,9 @@ func (s *Share) countReport() {
 	}
 }
 
-// describeWork returns the share's entry in a heartbeat. The service finds a stall by a count of reports that stands
-// still. A step that waits needs no count, once the service knows that it is a step. The lock is held.
+// describeWork returns the share's progress for a heartbeat. The service detects a stall by a count of reports that
+// stops growing, so a waiting step keeps counting until the service knows that it is a step. The caller must hold the
+// worker's mutex.
 func (s *Share) describeWork() rest.Work {
 	if s.loop == nil || !s.loop.isWaitingNormally() {
 		return s.work

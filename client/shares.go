@@ -13,35 +13,38 @@ import (
 	"github.com/coordsvc/coordsvc/client/rest"
 )
 
-// The service takes 16 KiB of refusals in a heartbeat. The rest follows when those are answered.
+// maxReason limits the length of one failure's reason, and maxRefusals the size of all failures in a heartbeat. The
+// others are sent once the service has handled those.
 const maxReason, maxRefusals = 200, 16 << 10
 
 // cutOffMargin is how long the service waits for a worker that stops by itself.
 const cutOffMargin = 2 * time.Second
 
-// shares makes the running handlers follow the service's list. The worker's lock guards it.
+// shareSet starts and stops handlers to match the service's subscription list. It is guarded by the worker's mutex.
 type shareSet struct {
 	*handlerTable
-	// configs has the config of each listed token. The service stops sending it once the subscription runs.
+	// configs has each subscription's config and token. The service stops sending the config once the subscription
+	// runs.
 	configs map[string]grantedConfig
-	// listed has the tokens of the list that has the revision follows.
+	// listed has the fencing token of each subscription in the newest list, and follows is that list's revision.
 	listed  map[string]int64
 	follows int64
-	// prepare has the config of each subscription that the same list asks to load. Its token counts as 0.
+	// prepare has the config of each subscription that the list asks the worker to preload. Such a subscription has the
+	// token 0.
 	prepare map[string]string
-	// stops has the orders of the same list.
+	// stops has the list's orders to stop subscriptions.
 	stops   map[string]rest.Stop
 	running map[string]*runningHandler
 	outbox  outbox
 	// slots limits the steps that run at a time. It is nil for no limit.
 	slots  *stepSemaphore
 	firsts firstStepLimiter
-	// failed stays until the service takes the subscription off the list.
+	// failed has the subscriptions whose handlers have failed, until the service takes them off the list.
 	failed map[string]failure
-	// stopWhenCutOff: at cutOff, everything stops.
+	// stopWhenCutOff is true if all handlers must stop when the service is unreachable. The timer cutOff stops them.
 	stopWhenCutOff bool
 	cutOff         *time.Timer
-	// closed: the worker is leaving, and follows no list any more.
+	// closed is true once the worker is leaving, and no longer follows the service's list.
 	closed bool
 	// changed wakes the drain.
 	changed chan struct{}
@@ -88,7 +91,7 @@ func (s *shareSet) keepConfigs(grants []rest.Grant) {
 	}
 }
 
-// describe fills in the keys of placement.
+// addToHeartbeat fills in the heartbeat's fields for placed work.
 func (s *shareSet) addToHeartbeat(m *rest.HeartbeatRequest, o *Options) {
 	pending := append([]string{}, slices.DeleteFunc(s.outbox.unsavedStopped(s), s.mustOmit)...)
 	var unproved []string
@@ -135,12 +138,14 @@ func (s *shareSet) addToHeartbeat(m *rest.HeartbeatRequest, o *Options) {
 	m.CrashCause = nilIfZero(clipReason(o.CrashCause))
 }
 
-// hasNoPlaceFor is true for a lost name. Beside a full list, version c0572bf would refuse the heartbeat.
+// mustOmit reports whether a lost subscription must be left out of the heartbeat. Release c0572bf would reject a
+// heartbeat that lists it in addition to a full list.
 func (s *shareSet) mustOmit(name string) bool {
 	return !s.outbox.takesResults && len(s.listed) > 0 && s.listed[name] == 0 && s.stops[name].FencingToken == 0
 }
 
-// applyList takes the list of a response. The lock is held, and the response is noted.
+// applyList applies the subscription list of a response. The caller must hold the worker's mutex, and must have stored
+// the response.
 func (w *Worker) applyList(reply *rest.HeartbeatReply) {
 	s := w.shares
 	// Responses may arrive out of order.
@@ -176,7 +181,7 @@ func configsOf(list *[]rest.Member) map[string]string {
 	return configs
 }
 
-// wants reports whether the list has a subscription under a token.
+// isListed reports whether the list has a subscription under a token.
 func (s *shareSet) isListed(name string, token int64) bool {
 	if token != 0 {
 		return s.listed[name] == token
@@ -192,7 +197,7 @@ func (s *shareSet) configOf(name string) string {
 	return s.configs[name].json
 }
 
-// follow gives a preparing handler its token, or returns false if the handler must stop.
+// applyListTo gives a preloading handler its token once the list grants it. It returns false if the handler must stop.
 func (s *shareSet) applyListTo(r *runningHandler) (goesOn bool) {
 	name := r.Subscription
 	if r.granted == 0 && r.Config != s.configOf(name) {
@@ -209,7 +214,8 @@ func (s *shareSet) applyListTo(r *runningHandler) (goesOn bool) {
 	return s.isListed(name, r.granted)
 }
 
-// checkCutOff drops the list if the worker must stop by itself, and then follows the list. The lock is held.
+// checkCutOff discards the subscription list if the worker has been cut off for too long, and then starts and stops
+// handlers to match. The caller must hold the worker's mutex.
 func (w *Worker) checkCutOff() {
 	s := w.shares
 	left := time.Until(w.state.seen.AnsweredAt.Add(w.state.timeout))
@@ -232,7 +238,7 @@ func (w *Worker) checkCutOff() {
 	w.reconcileHandlers()
 }
 
-// followList stops and starts handlers. The lock is held.
+// reconcileHandlers stops and starts handlers to match the subscription list. The caller must hold the worker's mutex.
 func (w *Worker) reconcileHandlers() {
 	s := w.shares
 	serves := []string{}
@@ -268,8 +274,8 @@ func (w *Worker) reconcileHandlers() {
 	trySignal(s.changed)
 }
 
-// followOne is followList after one handler has changed. A thousand may end together, so it reads no other. The lock is
-// held.
+// reconcileHandler is like reconcileHandlers, but looks at only one subscription, because a thousand handlers may end
+// together. The caller must hold the worker's mutex.
 func (w *Worker) reconcileHandler(name string) {
 	w.requestHeartbeat()
 	if w.limitsConcurrentLoads() { // this may have freed a slot for another handler to load

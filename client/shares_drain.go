@@ -45,11 +45,12 @@ func (w *Worker) drainShares(within time.Duration) {
 	}
 }
 
-// lastSave is the least time for which the last checkpoints are tried.
+// lastSave is the minimum time for which the last checkpoints are retried.
 const lastSave = 2 * time.Second
 
-// awaitLastCheckpoints keeps the final notification back, because the next owners start as soon as it arrives. It
-// waits while receipts arrive: a busy service needs many requests for thousands of checkpoints.
+// awaitLastCheckpoints delays the final notification until the last checkpoints are stored, because the next owners
+// start as soon as it arrives. It keeps waiting as long as receipts arrive, since a busy service needs many requests
+// for thousands of checkpoints.
 func (w *Worker) awaitLastCheckpoints(within time.Duration) {
 	s := w.shares
 	atLeast := time.Now().Add(lastSave)

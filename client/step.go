@@ -67,7 +67,7 @@ func withResultSaved[T any](step func(context.Context, *Share, T) (T, error)) Ha
 // owners, and if the step fails. Use 0 for a backlog.
 func (s *Share) NextIn(d time.Duration) { s.locked(func() { s.nextIn = new(max(d, 0)) }) }
 
-// StepResult is what one step leaves for the next.
+// StepResult is the result of TryStep: what one step passes on to the next.
 type StepResult[T any] struct {
 	Checkpoint T
 	// NextIn is nil unless the step has called Share.NextIn.

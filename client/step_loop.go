@@ -11,14 +11,14 @@ import (
 	"time"
 )
 
-// slots limits the steps that run at a time.
+// stepSemaphore limits the steps that run at a time.
 type stepSemaphore struct {
 	taken chan struct{}
-	// moves counts the signs of progress of those steps.
+	// moves counts the signs of progress of the running steps, which tell a waiting step that the queue is moving.
 	moves atomic.Int64
 }
 
-// newSlots returns nil for no limit.
+// newStepSemaphore returns a semaphore for n steps, or nil if n sets no limit.
 func newStepSemaphore(n int) *stepSemaphore {
 	if n <= 0 {
 		return nil
@@ -26,7 +26,7 @@ func newStepSemaphore(n int) *stepSemaphore {
 	return &stepSemaphore{taken: make(chan struct{}, n)}
 }
 
-// stepLoop runs the steps of one share. The worker's lock guards what changes.
+// stepLoop runs the steps of one subscription. Its mutable fields are guarded by the worker's mutex.
 type stepLoop struct {
 	*Share
 
@@ -35,11 +35,11 @@ type stepLoop struct {
 	once   Handler
 	record *stepRecord
 
-	// A step waits until wakeAt, is then queued for a slot, and is then stepping.
+	// A step waits until wakeAt, is then queued for a free slot, and is stepping while it runs.
 	wakeAt           time.Time
 	queued, stepping bool
 	seenMoves        int64
-	// toldAt is when a success was last put into the outbox.
+	// toldAt is when a success was last queued to be reported.
 	toldAt      time.Time
 	spins       int
 	spinWarning *sync.Once
@@ -48,7 +48,7 @@ type stepLoop struct {
 // attempt is the state at the start of one step.
 type attempt struct {
 	began time.Time
-	// extra is the operator's request that it answers.
+	// extra is the number of the operator's request for an extra step that this step fulfils.
 	extra    int64
 	value    string
 	position int64
@@ -79,7 +79,8 @@ func (l *stepLoop) run(ctx context.Context) error {
 	return nil
 }
 
-// awaitCheckpoints keeps a step from starting from nothing on an older service. Meanwhile it does not count as served.
+// awaitCheckpoints waits until the service supports checkpoints, so that a step does not start from nothing on an older
+// service. Meanwhile the subscription does not count as served.
 func (l *stepLoop) awaitCheckpoints(ctx context.Context) (goesOn bool) {
 	missing := func() bool { return errors.Is(l.withCheckpoint(func(*checkpoint) {}), ErrNoCheckpoints) }
 	if missing() {
@@ -104,7 +105,8 @@ func (l *stepLoop) logger() *slog.Logger {
 	return l.w.opts.Logger.With("subscription", l.Subscription)
 }
 
-// takeOver stores the time of a first step, so that restarts cannot put it off. It needs the lock.
+// initSchedule continues the schedule of earlier owners. For a first step it also reports the due time, so that
+// restarts cannot keep postponing it. The caller must hold the worker's mutex.
 func (l *stepLoop) initSchedule() {
 	c := l.checkpoint
 	r := &c.step
@@ -130,13 +132,14 @@ func (l *stepLoop) initSchedule() {
 
 func (l *stepLoop) takesResults() bool { return l.w != nil && l.w.shares.outbox.takesResults }
 
-// tell schedules the sending of the record. It needs the lock.
+// queueReport schedules the step's record to be sent. The caller must hold the worker's mutex.
 func (l *stepLoop) queueReport(pace time.Duration) {
 	l.checkpoint.markChanged()
 	l.sendCheckpointSoon(l.checkpoint, pace)
 }
 
-// sharedWait ends a long wait at the next tenth of a second. Waking the process costs more than most steps.
+// alignedWait returns the time until a step is due. A long wait is rounded up to a tenth of a second, so that many
+// steps wake together, because waking the process costs more than most steps.
 func alignedWait(until time.Time) time.Duration {
 	const long, grid = 5 * time.Second, time.Second / 10
 	wait := time.Until(until)
@@ -175,8 +178,8 @@ func (l *stepLoop) awaitSlot(ctx context.Context) (taken bool) {
 	return false
 }
 
-// waitsInOrder reports whether the step is not due, or stands in a queue that has moved since the last call. A queue
-// excuses one period at most. It needs the lock.
+// isWaitingNormally reports whether the step is not due yet, or is in a queue that has moved since the last call. It
+// may wait in the queue for at most one period. The caller must hold the worker's mutex.
 func (l *stepLoop) isWaitingNormally() bool {
 	if !l.queued {
 		return time.Now().Before(l.wakeAt)
@@ -186,7 +189,7 @@ func (l *stepLoop) isWaitingNormally() bool {
 	return l.seenMoves != before && (l.record.every == 0 || time.Since(l.wakeAt) < l.record.every)
 }
 
-// inSlot runs one step, and frees its slot. The attempt is nil if a stop came first.
+// runStep runs one step, and frees its slot. The attempt is nil if the handler was asked to stop first.
 func (l *stepLoop) runStep(ctx context.Context) (a *attempt, err error) {
 	if l.slots != nil {
 		defer func() { <-l.slots.taken }()
@@ -213,7 +216,8 @@ func (l *stepLoop) runStep(ctx context.Context) (a *attempt, err error) {
 	return a, err
 }
 
-// begin needs the lock.
+// beginAttempt marks the start of a step, or returns nil if the handler was asked to stop. The caller must hold the
+// worker's mutex.
 func (l *stepLoop) beginAttempt() *attempt {
 	if isClosed(l.asked) {
 		return nil

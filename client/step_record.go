@@ -7,22 +7,26 @@ import (
 	"github.com/coordsvc/coordsvc/client/rest"
 )
 
-// stepRecord has the schedule and the results of one grant's steps. It travels with the checkpoint.
+// stepRecord has the schedule and the results of one subscription's steps under one grant. It is sent together with the
+// checkpoint.
 type stepRecord struct {
-	// inherited is true if the grant had a record, and begun once a step has taken it over.
+	// inherited is true if the grant came with a record from an earlier owner. begun is true once a step handler uses
+	// this record.
 	inherited, begun bool
 	every, timeout   time.Duration
-	// due moves on only with a success, or with Share.NextIn. place is the next due time by the period alone.
+	// due is when the next step runs. It advances only after a success, or with Share.NextIn. place is the next due
+	// time according to the period alone.
 	due, place time.Time
 	// errors counts the failed steps in a row, also of earlier owners.
 	succeeded, failed, errors int64
 	succeededAt, errorAt      time.Time
 	took                      time.Duration
 	lastError                 string
-	// An operator waits for a step while extraAsked is above extraDone. wake then ends the wait for the due time.
+	// An operator's request for an extra step is open while extraAsked is above extraDone. wake then ends the wait for
+	// the due time.
 	extraAsked, extraDone int64
 	wake                  chan struct{}
-	// stopBy is when a stop will cut the running step. cutBy names the setting, once it has.
+	// stopBy is when a stop will cancel the running step. After that, cutBy names the setting that imposed the limit.
 	stopBy time.Time
 	cutBy  string
 }
@@ -47,7 +51,7 @@ func (r *stepRecord) askForExtra(number *int64) {
 	}
 }
 
-// takeOver continues the schedule of earlier owners. It leaves due zero if a periodic step is a first one.
+// continueSchedule continues the schedule of earlier owners. It leaves due zero if a periodic step has never run.
 func (r *stepRecord) continueSchedule(o StepOptions, steppedAt time.Time) {
 	known := r.inherited || r.begun
 	samePeriod := (r.every - o.Every).Abs() < time.Millisecond
@@ -67,7 +71,8 @@ func (r *stepRecord) continueSchedule(o StepOptions, steppedAt time.Time) {
 	}
 }
 
-// nextPlace moves a place that a step has used to the one nearest to a period after its start, and returns it.
+// advanceSchedule advances the schedule to the period boundary that is nearest to one period after a step's start, and
+// returns that time.
 func (r *stepRecord) advanceSchedule(began time.Time) time.Time {
 	if r.every == 0 {
 		return time.Time{}
@@ -104,16 +109,19 @@ func secondsUntil(t time.Time) *float64 {
 	return new(time.Until(t).Seconds())
 }
 
-// A worker runs firstsAtOnce first steps at once, and then one in each firstsEvery.
+// A worker runs up to firstsAtOnce first steps immediately, and then one more in each firstsEvery. The others are
+// spread over their period.
 const (
 	firstsAtOnce = 10
 	firstsEvery  = time.Minute
 )
 
-// firstSteps lets a new subscription start at once, and keeps thousands from doing so.
+// firstStepLimiter lets a few new subscriptions run their first step immediately, but spreads thousands of them over
+// time.
 type firstStepLimiter struct{ spentUntil time.Time }
 
-// delay never passes the time that a subscription had before its checkpoint was replaced.
+// delay returns how long a subscription's first step must wait. If its checkpoint was replaced, it waits no longer than
+// its old schedule would have.
 func (f *firstStepLimiter) delay(every time.Duration, steppedAt time.Time) time.Duration {
 	if !steppedAt.IsZero() {
 		every = max(time.Until(steppedAt.Add(every)), 1)

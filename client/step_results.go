@@ -7,18 +7,18 @@ import (
 )
 
 const (
-	// retriesInPlace is how many errors in a row a step may have before its run fails.
+	// retriesInPlace is how many errors in a row are retried on this worker before the run fails.
 	retriesInPlace = 2
-	// longestRetryWait applies while the service does not answer.
+	// longestRetryWait limits the delay between retries of a step while the service is unreachable.
 	longestRetryWait = 30 * time.Second
-	// quietSuccesses is how often a step without a period sends successes that have changed nothing.
+	// quietSuccesses is how often a step without a period reports its successes if they change nothing.
 	quietSuccesses = time.Minute
-	// So many steps in a row, each without progress and shorter than spinTime, get a warning.
+	// A warning is logged after spinsToWarn steps in a row that made no progress and took less than spinTime.
 	spinsToWarn = 100
 	spinTime    = 50 * time.Millisecond
 )
 
-// noteSuccess needs the lock.
+// recordSuccess updates the schedule and the results after a successful step. The caller must hold the worker's mutex.
 func (l *stepLoop) recordSuccess(a *attempt) {
 	r := l.record
 	awaited := r.succeeded == 0 || r.errors > 0 || a.extra > r.extraDone || l.nextIn != nil
@@ -49,7 +49,7 @@ func (l *stepLoop) recordSuccess(a *attempt) {
 	l.warnOfSpinning(a)
 }
 
-// chooseDue applies Share.NextIn.
+// applyNextIn sets the due time that the step has chosen with Share.NextIn.
 func (l *stepLoop) applyNextIn() {
 	l.record.due = time.Now().Add(*l.nextIn)
 	const year = 366 * 24 * time.Hour
@@ -71,7 +71,7 @@ func (l *stepLoop) warnOfSpinning(a *attempt) {
 	}
 }
 
-// noteCut needs the lock.
+// recordCancelled logs and reports that a stop has cancelled the running step. The caller must hold the worker's mutex.
 func (l *stepLoop) recordCancelled() {
 	if l.limitedBy == "" {
 		return
@@ -83,8 +83,8 @@ func (l *stepLoop) recordCancelled() {
 	}
 }
 
-// retries reports whether a failed step is tried again in place. Only the service can start another run, so a run fails
-// only once the service has confirmed the count.
+// shouldRetry records a step's error, and reports whether the step is retried on this worker. The run fails only once
+// the service has confirmed the error count, because only the service can start another run.
 func (l *stepLoop) shouldRetry(ctx context.Context, failure error) bool {
 	l.locked(func() { l.recordError(failure) })
 	if l.w == nil || isClosed(l.asked) {
@@ -113,7 +113,8 @@ func (l *stepLoop) recordError(failure error) {
 	l.queueReport(gathered)
 }
 
-// isConfirmedBy waits for the service's response to the newest save, until a deadline or a stop.
+// awaitConfirmation waits for the service to confirm the newest save. It returns false if the deadline passes or the
+// handler is asked to stop.
 func (l *stepLoop) awaitConfirmation(ctx context.Context, deadline time.Time) bool {
 	ctx, cancel := context.WithDeadline(ctx, deadline)
 	defer cancel()

@@ -23,9 +23,10 @@ const StopLost = "lost"
 
 const (
 	stopDrained = "drained"
-	// lastWorkerStop leaves time for the last messages before the SIGKILL that Docker sends after 10 s.
+	// lastWorkerStop is how long a group's last worker waits for its handlers. It leaves time for the final messages
+	// before Docker sends SIGKILL after 10 s.
 	lastWorkerStop = 7 * time.Second
-	// afterLastStep is the part of a long drain that is left for those messages.
+	// afterLastStep is the part of a long drain that is reserved for the final messages.
 	afterLastStep = 5 * time.Second
 )
 
@@ -54,7 +55,8 @@ func (s *Share) Sleep(ctx context.Context, d time.Duration) (goesOn bool) {
 	return ctx.Err() == nil && !isClosed(s.asked)
 }
 
-// locked also works for the shares without a worker that a handler's own tests create.
+// locked calls do with the worker's mutex held. It also works for a share without a worker, as in a handler's unit
+// tests.
 func (s *Share) locked(do func()) {
 	if s.w != nil {
 		s.w.mu.Lock()
@@ -72,7 +74,8 @@ func isClosed(c <-chan struct{}) bool {
 	}
 }
 
-// stopFor returns the order for a handler that must not go on. The lock is held.
+// stopOrderFor returns the reason and the terms with which a handler must stop. The caller must hold the worker's
+// mutex.
 func (s *shareSet) stopOrderFor(r *runningHandler) rest.Stop {
 	order, asked := s.stops[r.Subscription]
 	switch {
@@ -85,12 +88,14 @@ func (s *shareSet) stopOrderFor(r *runningHandler) rest.Stop {
 	return rest.Stop{Reason: StopLost}
 }
 
-// hasLongDrain reports whether the user has allowed a drain more time, and the leader can excuse a step that uses it.
+// hasLongDrain reports whether the user has set a longer drain timeout than the default, and the service is new enough
+// not to raise an alarm for a step that uses it.
 func (w *Worker) hasLongDrain() bool {
 	return w.opts.DrainTimeout > DefaultDrainTimeout && w.shares.outbox.takesResults
 }
 
-// graceOf returns how long a handler may go on from now, and which setting says so. The lock is held.
+// graceOf returns how much longer a handler may run, and the setting that imposes that limit. The caller must hold the
+// worker's mutex.
 func (w *Worker) graceOf(r *runningHandler, order rest.Stop, now time.Time) (grace time.Duration, setting string) {
 	if w.opts.Grace > 0 || r.loop == nil {
 		return w.opts.Grace, "its grace of " + w.opts.Grace.String()
@@ -109,7 +114,8 @@ func (w *Worker) graceOf(r *runningHandler, order rest.Stop, now time.Time) (gra
 	return grace, setting
 }
 
-// deadlineOf limits that grace by the drain.
+// deadlineOf returns when a stopping handler's context ends: after its grace period, or at the end of the drain if that
+// is sooner.
 func (w *Worker) deadlineOf(r *runningHandler, order rest.Stop) (deadline time.Time, setting string) {
 	now := time.Now()
 	if order.Reason == StopLost || r.Token == 0 {
@@ -131,7 +137,7 @@ func (w *Worker) deadlineOf(r *runningHandler, order rest.Stop) (deadline time.T
 	return deadline, setting
 }
 
-// askToStop tells a handler to stop, or brings its deadline forward. The lock is held.
+// askToStop tells a handler to stop, or brings its deadline forward. The caller must hold the worker's mutex.
 func (w *Worker) askToStop(r *runningHandler, order rest.Stop) {
 	deadline, setting := w.deadlineOf(r, order)
 	if r.stopping && !deadline.Before(r.why.Deadline) {

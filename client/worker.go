@@ -11,13 +11,13 @@ import (
 	"github.com/coordsvc/coordsvc/client/rest"
 )
 
-// Worker is one process' part in its group. Its methods may be called from any goroutine.
+// Worker represents this process in one group. Its methods are safe for concurrent use.
 type Worker struct {
 	opts     Options
 	replicas *replicas
 	signals
 	lifetimes
-	// farewellBy is set when ended is closed.
+	// farewellBy is the deadline for the final notification. It is set before ended is closed.
 	farewellBy time.Time
 	running    sync.WaitGroup
 	id         atomic.Pointer[string]
@@ -28,20 +28,20 @@ type Worker struct {
 	shares *shareSet
 }
 
-// signals are what a worker's goroutines wait for.
+// signals has the channels that a worker's goroutines wait on.
 type signals struct {
 	// wake triggers a heartbeat, answered signals a new response to the callbacks, and claimed wakes awaitClaims.
 	wake, answered, claimed chan struct{}
-	// ended is closed when OnDrain has returned, announced when the departure was acknowledged or need not be any more,
-	// done at the end.
+	// ended is closed when OnDrain has returned. announced is closed when the service has acknowledged the shutdown, or
+	// no longer needs to. done is closed when the worker has stopped.
 	ended, announced, done chan struct{}
 	// joined is closed when heartbeats begin.
 	joined  chan struct{}
 	refused chan error
 }
 
-// spans are the lifetimes of a worker's goroutines. abandon ends life, and so everything. beating ends with the work,
-// and with it every request but the last. staying ends when the drain begins.
+// lifetimes has the contexts of a worker's goroutines. life lasts until the worker is done or abandoned. beating ends
+// with the work, and cancels every request but the final one. staying ends when the drain begins.
 type lifetimes struct {
 	abandon, stopBeating, leave context.CancelFunc
 	life, beating, staying      context.Context //nolint:containedctx // of goroutines, not of a call
@@ -55,7 +55,7 @@ type state struct {
 	progress      *int64
 	loadFactor    *float64
 	isLeader      *bool
-	// starting is what OnClaim is beginning now.
+	// starting has the subscription that OnClaim is starting right now.
 	starting []string
 	// changed is closed and replaced when the number in flight changes.
 	changed chan struct{}
@@ -68,39 +68,40 @@ type state struct {
 	readySince time.Time
 }
 
-// leaving is how a worker leaves.
+// shutdownState tracks the progress of a worker's shutdown.
 type shutdownState struct {
-	// departure is set once it does, workEnded once OnDrain has returned, with its error. acknowledged is what the
-	// service acknowledged of it.
+	// departure is set when the shutdown begins. workEnded and failure are set when OnDrain has returned. acknowledged
+	// is set once the service has accepted a notification.
 	departure    *Departure
 	leftAt       time.Time
 	workEnded    bool
 	failure      error
 	acknowledged *acknowledgedDeparture
-	// finished: all work is known to have stopped.
+	// finished is true once all work is known to have stopped.
 	finished bool
-	// leftWith is what it served when the drain began, stopping what it has served since and not handed over.
+	// leftWith has the subscriptions that the worker served when the drain began. stopping has those that it has served
+	// since, and has not handed over yet.
 	leftWith, stopping []string
 }
 
 // Snapshot is the worker's status, and the state of its connection to the service.
 type Snapshot struct {
-	// Status is from the service's newest response; empty before the first response.
+	// Status is the worker's status in the service's newest response. It is empty before the first response.
 	Status PeerStatus
-	// Server is the one that answered last, AnsweredAt when the newest heartbeat was sent that was answered; before the
-	// first response, when the worker started.
+	// Server is the URL of the server that responded last. AnsweredAt is when the last successful heartbeat was sent,
+	// or when the worker started if there has been none.
 	Server     string
 	AnsweredAt time.Time
-	// Err is why the newest heartbeat was not answered; nil when it was.
+	// Err is the error of the newest heartbeat, or nil if it succeeded.
 	Err error
 	// Isolated is true if no heartbeat was answered for longer than the heartbeat timeout. The service may have
 	// marked this worker stale, and moved its subscriptions.
 	Isolated bool
-	// Draining: the worker leaves.
+	// Draining is true once the worker has begun to shut down.
 	Draining bool
 }
 
-// Start begins the worker's life, which lasts until ctx ends and the drain after it. It does not wait for the service.
+// Start starts a worker, which runs until ctx ends and then drains. It does not wait for the service.
 func Start(ctx context.Context, o Options) (*Worker, error) {
 	o, err := o.withDefaults()
 	if err != nil {
@@ -162,14 +163,15 @@ func (w *Worker) Join() {
 
 func (w *Worker) hasJoined() bool { return isClosed(w.joined) }
 
-// Done is closed when the worker has ended, its last message included.
+// Done is closed when the worker has stopped and sent its final message.
 func (w *Worker) Done() <-chan struct{} { return w.done }
 
-// Draining is closed when the worker begins to leave: its context ended, an operator asked, or Drain was called; and
-// when it was abandoned.
+// Draining is closed when the worker begins to leave, because its context has ended, an operator has asked for it, or
+// Drain or Abandon was called.
 func (w *Worker) Draining() <-chan struct{} { return w.staying.Done() }
 
-// Announced is closed when the service has acknowledged that the worker leaves, or the worker has ended without that.
+// Announced is closed when the service has acknowledged the worker's shutdown notification, or when the worker has
+// stopped without that.
 func (w *Worker) Announced() <-chan struct{} { return w.announced }
 
 // Abandon ends the worker at once, without a notification, as a crash would. Done is closed soon after.
@@ -179,7 +181,8 @@ func (w *Worker) Abandon() {
 	w.abandon()
 }
 
-// Drain begins the drain. Only the first call counts, and the end of Start's context is one.
+// Drain begins the worker's shutdown. Only the first call has an effect, and the end of Start's context counts as a
+// call.
 func (w *Worker) Drain(d Departure) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -204,7 +207,7 @@ func (w *Worker) Snapshot() Snapshot {
 	return s
 }
 
-// Subscriptions are what the worker reports.
+// Subscriptions returns the subscriptions that the worker reports.
 func (w *Worker) Subscriptions() []string {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -217,7 +220,7 @@ func (w *Worker) SetSubscriptions(names []string) {
 	w.requestHeartbeat()
 }
 
-// Serve adds to what the worker serves.
+// Serve adds subscriptions to those that the worker reports.
 func (w *Worker) Serve(names ...string) {
 	w.withLock(func(s *state) { s.subscriptions = unique(append(s.subscriptions, names...)) })
 	w.requestHeartbeat()
@@ -232,8 +235,8 @@ func (w *Worker) Cease(names ...string) {
 	w.requestHeartbeat()
 }
 
-// HandOver is Cease for subscriptions whose work has stopped completely. Call it from OnDrain: their next owner then
-// begins without waiting for the rest of the drain.
+// HandOver is like Cease, for subscriptions whose work has stopped completely. Call it from OnDrain, so that their next
+// owner can begin without waiting for the rest of the drain.
 func (w *Worker) HandOver(names ...string) {
 	w.Cease(names...)
 	w.withLock(func(s *state) {
@@ -242,7 +245,8 @@ func (w *Worker) HandOver(names ...string) {
 	w.requestHeartbeat()
 }
 
-// Lost returns what the newest answered heartbeat reported although another process has taken it over.
+// Lost returns the subscriptions that this worker has reported although another process has taken them over, according
+// to the newest response.
 func (w *Worker) Lost() []Loss {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -255,7 +259,7 @@ func (w *Worker) Lost() []Loss {
 // SetInFlight sets how many units of work the worker is busy with. The next heartbeat reports it.
 func (w *Worker) SetInFlight(n int64) { w.withLock(func(s *state) { s.setInFlight(n) }) }
 
-// AddInFlight changes that number by n.
+// AddInFlight adds n to the number of units of work in flight.
 func (w *Worker) AddInFlight(n int64) {
 	w.withLock(func(s *state) {
 		if s.inFlight != nil {
@@ -266,7 +270,7 @@ func (w *Worker) AddInFlight(n int64) {
 	})
 }
 
-// setInFlight needs the lock.
+// setInFlight sets the number of units of work in flight. The caller must hold the worker's mutex.
 func (s *state) setInFlight(n int64) {
 	s.inFlight = clampCount(n)
 	close(s.changed)
@@ -282,7 +286,7 @@ func (w *Worker) SetLoadFactor(f float64) {
 	w.withLock(func(s *state) { s.loadFactor = loadFactor(f) })
 }
 
-// SetIsLeader sets whether the worker leads its own group. The service only shows it.
+// SetIsLeader sets whether the worker leads its own group. The service only displays that flag.
 func (w *Worker) SetIsLeader(leads bool) { w.withLock(func(s *state) { s.isLeader = new(leads) }) }
 
 // SetLabels replaces the labels.
@@ -296,7 +300,7 @@ func (w *Worker) withLock(change func(*state)) {
 	change(&w.state)
 }
 
-// hurry asks for a heartbeat before the next one is due.
+// requestHeartbeat asks for a heartbeat before the next one is due.
 func (w *Worker) requestHeartbeat() { trySignal(w.wake) }
 
 func trySignal(c chan struct{}) {
@@ -306,7 +310,8 @@ func trySignal(c chan struct{}) {
 	}
 }
 
-// unique folds duplicates, in the first one's place; it never returns nil, because an empty list differs from none.
+// unique removes duplicates, and keeps the order of first occurrences. It never returns nil, because an empty list
+// differs from a missing one in the API.
 func unique(names []string) []string {
 	kept := make([]string, 0, len(names))
 	seen := make(map[string]bool, len(names))
