@@ -14,7 +14,7 @@ var (
 	revision = "" //nolint:gochecknoglobals // the linker can set nothing else
 )
 
-// buildInfo prefers what was given to the linker, then what the Go toolchain recorded.
+// buildInfo returns the version information from the linker flags, or else from what the Go toolchain has recorded.
 func buildInfo() app.Build {
 	b := app.Build{Version: version, Revision: "unknown", GoVersion: runtime.Version()}
 	info, ok := debug.ReadBuildInfo()

@@ -91,7 +91,7 @@ func flagRows(c *cobra.Command) (rows []flagRow) {
 	return rows
 }
 
-// without removes the shared rows, if all of them are there.
+// without removes the shared flags from rows, if rows has all of them.
 func without(rows, shared []flagRow) (rest []flagRow, found bool) {
 	rest = slices.DeleteFunc(slices.Clone(rows), func(f flagRow) bool { return slices.Contains(shared, f) })
 	if len(rest)+len(shared) != len(rows) {
