@@ -10,10 +10,10 @@ import (
 	"github.com/coordsvc/coordsvc/internal/agent/keeper"
 )
 
-// ErrUnanswered means that no server responded to the attempts of Options.Once.
+// ErrUnanswered means that the agent could not reach any server while it campaigned with Options.Once.
 var ErrUnanswered = errors.New("no server answered")
 
-// term is the outcome of one run of the command.
+// term is the outcome of running the command for one term of leadership.
 type term struct {
 	end exitStatus
 	// notStarted and failure are nil if the command started, and ended in order.
@@ -22,8 +22,8 @@ type term struct {
 	interrupted bool
 }
 
-// campaign runs the command in each term, until it ends by itself or the agent leaves. The client renews the lease
-// while the child stops, so it has the whole drain timeout.
+// campaign stands for election, and runs the command during each term, until the command exits by itself or the agent
+// shuts down. The client renews the lease while the child stops, so the child gets the whole drain timeout.
 func (m *managedAgent) campaign(ctx context.Context) (code int, err error) {
 	defer close(m.campaigned)
 	var e *client.Election
@@ -67,7 +67,7 @@ func (m *managedAgent) runTerm(leading context.Context, epoch int64, e *client.E
 	if err != nil {
 		return term{notStarted: err, failure: failedError{exitStatus{code: keeper.ExitNotStarted}}}
 	}
-	// The client gives a twentieth of the lease back, and the child is killed within half of that.
+	// The client stops leading a twentieth of the lease early, and the child is killed within half of that margin.
 	end := m.await(leading, c, e.Leads, m.opts.Lease/40)
 	t := term{end: end, failure: c.failure(end), interrupted: leading.Err() != nil}
 	if m.opts.Once && t.interrupted && end.exitCode() != 0 { // the job is not done, and no other agent will run it
@@ -76,7 +76,7 @@ func (m *managedAgent) runTerm(leading context.Context, epoch int64, e *client.E
 	return t
 }
 
-// reportEnd makes the worker leave, as failed if the command failed.
+// reportEnd shuts the worker down, and reports a failure if the command failed.
 func (m *managedAgent) reportEnd(last term) {
 	m.failure = last.failure
 	departure := client.Departure{}
@@ -86,7 +86,7 @@ func (m *managedAgent) reportEnd(last term) {
 	m.worker.Drain(departure)
 }
 
-// awaitCampaign is the worker's OnDrain.
+// awaitCampaign waits until the campaign has ended. It is the worker's OnDrain callback.
 func (m *managedAgent) awaitCampaign(context.Context, client.Departure) error {
 	<-m.campaigned
 	return m.failure

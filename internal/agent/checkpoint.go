@@ -23,7 +23,8 @@ const (
 	EnvNextInFile     = "COORDSVC_NEXT_IN_FILE"
 )
 
-// step runs the program once. It saves by itself, because the program may also save through the endpoint.
+// step runs the program once, as one step. It saves the checkpoint itself instead of returning it, because the program
+// may also save through the local endpoint.
 func (m *managedAgent) step(ctx context.Context, share *client.Share, _ json.RawMessage) (json.RawMessage, error) {
 	dir, err := os.MkdirTemp("", "coordsvc-step-")
 	if err != nil {
@@ -46,7 +47,7 @@ func (m *managedAgent) step(ctx context.Context, share *client.Share, _ json.Raw
 	return newest, errors.Join(err, unread, applyFile(share, nextIn, chooseNext))
 }
 
-// applyFile does nothing if the file is missing or blank.
+// applyFile passes the content of a file that the step wrote to apply. It does nothing if the file is missing or blank.
 func applyFile(share *client.Share, path string, apply func(*client.Share, []byte) error) error {
 	file, err := os.Open(path)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -81,7 +82,8 @@ func saveText(share *client.Share, text []byte) error {
 	return share.Save(json.RawMessage(text))
 }
 
-// checkpointVariable returns nothing while the program prepares: the previous owner may still save.
+// checkpointVariable returns the environment variable with the checkpoint. It returns nothing while the program is
+// preparing, because the previous owner may still save.
 func (r *shareRun) checkpointVariable() []string {
 	var value json.RawMessage
 	if _, err := r.share.Checkpoint(&value); err != nil {
@@ -100,7 +102,7 @@ func (r *shareRun) save(text []byte) error {
 	return saveText(r.share, text)
 }
 
-// checkpoint responds with the newest value, or with an empty body.
+// getCheckpoint responds with the newest checkpoint, or with an empty body if there is none.
 func (e *shareEndpoint) getCheckpoint(w http.ResponseWriter, r *http.Request) {
 	run := e.find(w, r)
 	if run == nil {

@@ -13,15 +13,15 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model"
 )
 
-// exit is how a child ended.
+// exitStatus describes how a child process ended.
 type exitStatus struct {
 	code   int
 	signal syscall.Signal // 0: it ended by itself
-	// words are its last lines of standard error, if Options.ReportStderr is set.
+	// stderrTail has the last lines of standard error, if Options.ReportStderr is set.
 	stderrTail string
 }
 
-// passed returns the agent's exit code for the child's end. For a signal, it follows the shells' convention.
+// exitCode returns the agent's exit code for the child's end. For a signal, it follows the shells' convention.
 func (e exitStatus) exitCode() int {
 	if e.signal != 0 {
 		return 128 + int(e.signal)
@@ -36,7 +36,7 @@ func (e exitStatus) String() string {
 	return fmt.Sprintf("exit code %d", e.code)
 }
 
-// asFailure is the error of a program that should have gone on.
+// asFailure returns the error for a program that exited when it was expected to keep running.
 func (e exitStatus) asFailure() error {
 	if e.stderrTail != "" {
 		return fmt.Errorf("%s (%s)", e.stderrTail, e)
@@ -44,7 +44,7 @@ func (e exitStatus) asFailure() error {
 	return failedError{e}
 }
 
-// failedError is an end that is not one in order.
+// failedError is the error for a child that did not exit cleanly.
 type failedError struct{ exitStatus }
 
 func (f failedError) Error() string { return "the child: " + f.String() }
@@ -71,7 +71,8 @@ type child struct {
 	exited chan exitStatus
 }
 
-// afterAgent is how long a managed child may outlive a killed agent. Its next owner starts after the lifeline timeout.
+// childGraceAfterAgentDeath is how long a managed child may outlive a killed agent. Its next owner starts after the
+// lifeline timeout.
 const childGraceAfterAgentDeath = model.DefaultLifelineTimeout * 3 / 4
 
 func startChild(o *Options, environ []string) (*child, error) {
@@ -117,7 +118,7 @@ func (c *child) wait(terminate func()) exitStatus {
 	return exitStatus{code: end.Code, signal: end.Signal, stderrTail: lastLines(end.Stderr)}
 }
 
-// stops reports whether a signal to the agent asks it to leave.
+// isStopSignal reports whether a signal asks the agent to shut down.
 func isStopSignal(s os.Signal) bool { return s == syscall.SIGTERM || s == syscall.SIGINT }
 
 // signal sends SIGKILL, and the signals that ask for a stop, to the whole child. Other signals reach only its process

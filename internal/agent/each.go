@@ -20,7 +20,7 @@ func (m *managedAgent) handler() client.Handler {
 	return m.serve
 }
 
-// serve runs the program until its subscription must stop.
+// serve runs the program for a subscription until that must stop.
 func (m *managedAgent) serve(ctx context.Context, share *client.Share) error {
 	end, err := m.runFor(ctx, share)
 	if err != nil || isStopRequested(share) {
@@ -34,7 +34,7 @@ func isStopRequested(share *client.Share) bool {
 	return asked
 }
 
-// runFor runs the program for one subscription, until it exits or ctx has ended it.
+// runFor runs the program for one subscription, until it exits or ctx is cancelled.
 func (m *managedAgent) runFor(ctx context.Context, share *client.Share, environ ...string) (exitStatus, error) {
 	values := map[string]string{"subscription": share.Subscription, "index": share.Index, "fencing_token": ""}
 	if !m.opts.Prepare {
@@ -64,7 +64,8 @@ func (m *managedAgent) runFor(ctx context.Context, share *client.Share, environ 
 	return m.awaitLast(ctx, share, c, start)
 }
 
-// awaitLast recycles the program. Its keeper cannot do that, because each start needs the newest checkpoint.
+// awaitLast waits for the program, and restarts it whenever it exits with 0 under Options.Recycle. The keeper process
+// cannot do that, because each start needs the newest checkpoint.
 func (m *managedAgent) awaitLast(
 	ctx context.Context, share *client.Share, c *child, start func() (*child, error),
 ) (end exitStatus, err error) {

@@ -14,7 +14,7 @@ import (
 	"github.com/coordsvc/coordsvc/client"
 )
 
-// maxBody is large enough for all the subscriptions that the service accepts.
+// maxBodyBytes is large enough for all the subscriptions that the service accepts.
 const maxBodyBytes = 256 << 10
 
 // endpoint is the local HTTP server to which the child reports its state.
@@ -66,7 +66,7 @@ func (e *endpoint) serve() { _ = e.server.Serve(e.listener) } // ends with close
 
 func (e *endpoint) close() { _ = e.server.Close() }
 
-// local refuses requests for another host name. A web page could point its own name at this address.
+// requireLocalHost rejects requests for another host name, which prevents DNS rebinding.
 func requireLocalHost(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		host, _, err := net.SplitHostPort(r.Host)
@@ -127,7 +127,7 @@ func (e *endpoint) state(w http.ResponseWriter, r *http.Request) {
 	w.WriteHeader(http.StatusNoContent)
 }
 
-// status is how the service sees the child.
+// getStatus responds with the worker's state as the service sees it.
 func (e *endpoint) getStatus(w http.ResponseWriter, _ *http.Request) {
 	s := e.worker.Snapshot()
 	response := map[string]any{

@@ -17,28 +17,28 @@ import (
 const (
 	// DefaultReload is how long a program of Options.List gets to follow a change, unless ReadyAfter is set.
 	DefaultReload = time.Second
-	// gatherChanges is a short delay, so that all changes of one response cause a single reload.
+	// reloadDebounce is a short delay, so that all changes of one response cause a single reload.
 	reloadDebounce = 50 * time.Millisecond
 )
 
-// list runs one program for all of the agent's subscriptions. It cannot see what that program does with the file. So a
-// name counts as started, or as stopped, ReadyAfter after the program was told.
+// listRunner runs one program for all of the agent's subscriptions, which it lists in a file. The agent cannot see what
+// the program does with the file, so a subscription counts as started or stopped ReadyAfter after the program was told.
 //
-// If the program ends within ReadyAfter of its start, all names fail. If it ends later, one of them may have killed it.
-// That counts as a crash of the worker, so that the service singles that name out.
+// If the program exits within ReadyAfter of its start, all subscriptions fail. If it exits later, one of them may have
+// killed it. That counts as a crash of the worker, so that the service can isolate the subscription.
 type listRunner struct {
 	m       *managedAgent
 	changed chan struct{}
 
 	mu      sync.Mutex
 	entries map[string]entry
-	// followed is closed when the program has had its time for the changes that are not written yet.
+	// reloaded is closed when the program has had time to apply the changes that are still to be written.
 	reloaded chan struct{}
-	// life is that of the running program, or of the next one.
+	// current is the running program's lifetime, or that of the next one to start.
 	current *programRun
 }
 
-// programLife ends with one start of the program. err is set before ended is closed.
+// programRun tracks one execution of the program. err is set before ended is closed.
 type programRun struct {
 	ended chan struct{}
 	err   error
@@ -51,7 +51,7 @@ func newList(m *managedAgent) *listRunner {
 	}
 }
 
-// serve is the handler of each name.
+// serve is the handler of each subscription. It keeps the subscription in the list until it must stop.
 func (l *listRunner) serve(ctx context.Context, share *client.Share) error {
 	token, err := share.Own(ctx)
 	if err != nil {
@@ -80,7 +80,7 @@ func (l *listRunner) serve(ctx context.Context, share *client.Share) error {
 	return nil
 }
 
-// edit changes the entries, unless they are those of a life that has ended.
+// edit applies a change to the entries, unless the given execution of the program has already ended.
 func (l *listRunner) edit(of *programRun, change func()) (_ *programRun, followed <-chan struct{}) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -94,7 +94,7 @@ func (l *listRunner) edit(of *programRun, change func()) (_ *programRun, followe
 	return l.current, l.reloaded
 }
 
-// write returns the channel to close when the program has followed.
+// write writes the list file. It returns the channel to close once the program has had time to reload.
 func (l *listRunner) write() (followed chan struct{}, _ error) {
 	l.mu.Lock()
 	entries := slices.SortedFunc(maps.Values(l.entries), func(a, b entry) int {
@@ -107,7 +107,8 @@ func (l *listRunner) write() (followed chan struct{}, _ error) {
 	return followed, l.m.opts.List.write(entries)
 }
 
-// forgetChanges needs the lock, so that it drops no later change.
+// forgetChanges discards the pending change notification. The caller must hold the lock, so that no later change is
+// lost.
 func (l *listRunner) forgetChanges() {
 	select {
 	case <-l.changed:
@@ -131,7 +132,7 @@ func (l *listRunner) start() (*child, error) {
 	return c, err
 }
 
-// run keeps the program that start has returned, until ctx ends. After a failure, the next name starts it again.
+// run supervises the started program until ctx is cancelled. After a failure, the next subscription starts it again.
 func (l *listRunner) run(ctx context.Context, c *child) {
 	for err := l.notifyOfChanges(ctx, c); ctx.Err() == nil; {
 		if l.reportCrash(err) {
@@ -151,10 +152,11 @@ func (l *listRunner) run(ctx context.Context, c *child) {
 	l.fail(ctx.Err())
 }
 
-// crashError is the end of a program that had started well, and was serving names.
+// crashError means that the program exited after it had started successfully, while it was running subscriptions.
 type crashError struct{ error }
 
-// reportCrash returns false for any other end, and while the agent leaves.
+// reportCrash reports a crashError as a crash of the worker. It returns false for any other error, and while the agent
+// shuts down.
 func (l *listRunner) reportCrash(end error) bool {
 	if _, crashed := errors.AsType[crashError](end); !crashed {
 		return false
@@ -167,7 +169,7 @@ func (l *listRunner) reportCrash(end error) bool {
 	}
 }
 
-// follow tells the program of each change. It returns when the program has ended.
+// notifyOfChanges rewrites the list and signals the program after each change. It returns when the program has exited.
 func (l *listRunner) notifyOfChanges(ctx context.Context, c *child) (failure error) {
 	ended := make(chan exitStatus, 1)
 	go func() { ended <- l.m.await(ctx, c, func() bool { return true }, reloadDebounce) }()
@@ -208,7 +210,7 @@ func (l *listRunner) failureOf(end exitStatus, hadStarted bool) error {
 	return end.asFailure()
 }
 
-// fail ends all names of the present life.
+// fail fails all subscriptions of the program's current execution.
 func (l *listRunner) fail(err error) {
 	if !errors.Is(err, context.Canceled) {
 		l.m.opts.Logger.Warn("the program has ended, so all its subscriptions have failed", "error", err)

@@ -18,7 +18,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/agent/preemption"
 )
 
-// managed is a run in which the service decides when the command runs: see Options.Each and Options.Elect.
+// managedAgent is the agent in the modes where the service decides when the command runs: Options.Each and
+// Options.Elect.
 type managedAgent struct {
 	opts   Options
 	worker *client.Worker
@@ -40,7 +41,8 @@ type managedAgent struct {
 	forwardedStops []os.Signal
 }
 
-// runManaged begins a new incarnation after a crash of the program that serves a list.
+// runManaged runs the agent in a managed mode. If a list program crashes, it starts over as a new incarnation of the
+// worker.
 func runManaged(ctx context.Context, o Options) (int, error) {
 	for {
 		m := &managedAgent{
@@ -124,7 +126,7 @@ func (m *managedAgent) run(ctx context.Context) (int, error) {
 	return code, err
 }
 
-// offer gives the worker its handlers.
+// setHandlers sets the subscriptions and their handlers in the worker's options.
 func (m *managedAgent) setHandlers(worker *client.Options) {
 	o := &m.opts
 	o.Stdin = nil // several children cannot share a terminal
@@ -139,7 +141,7 @@ func (m *managedAgent) setHandlers(worker *client.Options) {
 	}
 }
 
-// forwardSignals hands signals to all children. The first SIGTERM or SIGINT makes the agent leave instead.
+// forwardSignals forwards signals to all children. The first SIGTERM or SIGINT starts the agent's shutdown instead.
 func (m *managedAgent) forwardSignals(ctx context.Context, leave func()) {
 	for {
 		select {
@@ -204,8 +206,8 @@ func (m *managedAgent) start(values map[string]string, moreEnviron ...string) (*
 	return c, nil
 }
 
-// await waits for a child. When ctx ends it sends SIGTERM, and SIGKILL after the drain timeout, or once mayRun is
-// false. It asks that at an interval.
+// await waits for a child to exit. When ctx is cancelled it sends SIGTERM. It sends SIGKILL after the drain timeout, or
+// as soon as mayRun, which it polls at the given interval, returns false.
 func (m *managedAgent) await(ctx context.Context, c *child, mayRun func() bool, every time.Duration) exitStatus {
 	defer func() {
 		m.mu.Lock()

@@ -24,17 +24,17 @@ type Options struct {
 	Stdin   io.Reader
 	Stdout  io.Writer
 	Stderr  io.Writer
-	// Signals are those that came to the agent.
+	// Signals delivers the signals that the agent receives.
 	Signals <-chan os.Signal
 
 	// Worker has the worker's identity, the service's address and the drain's timeout.
 	Worker client.Options
 	// Endpoint is a loopback address at which the child can report its state, or "" for none. Port 0 picks a free one.
 	Endpoint string
-	// StateFile and StateCommand are other ways for that: a file that is read when it changes, a shell command that
-	// prints the same.
+	// StateFile and StateCommand are other ways for the child to report its state: a file that is read when it changes,
+	// and a shell command that prints the same content.
 	StateFile, StateCommand string
-	// StateInterval is how often these two are looked at.
+	// StateInterval is how often StateFile and StateCommand are polled.
 	StateInterval time.Duration
 	// SignalDelay is how long the signal that ends the child waits for the notification to be acknowledged.
 	SignalDelay time.Duration
@@ -75,7 +75,7 @@ type Options struct {
 	terminate func()
 }
 
-// DefaultOptions are those of `coordsvc agent`.
+// DefaultOptions returns the defaults of `coordsvc agent`.
 func DefaultOptions() Options {
 	return Options{
 		Endpoint: "127.0.0.1:0", StateInterval: time.Second, SignalDelay: 250 * time.Millisecond,

@@ -12,10 +12,10 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model/ranges"
 )
 
-// ownerWait is how long a program's question waits for the end of a handover.
+// ownerWait is how long a request for a subscription's owner waits for a handover to finish.
 const ownerWait = 10 * time.Second
 
-// owner responds with the address of the worker that runs a subscription of the group.
+// getOwner responds with the address of the worker that runs a subscription of the group.
 func (e *shareEndpoint) getOwner(w http.ResponseWriter, r *http.Request) {
 	if e.find(w, r) == nil {
 		return

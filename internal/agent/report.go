@@ -33,7 +33,7 @@ func (s *report) apply(w *client.Worker) {
 	}
 }
 
-// readReport reads the form of the state file.
+// readReport parses the content of the state file.
 func readReport(text []byte) (*report, error) {
 	s := &report{}
 	if err := json.Unmarshal(text, s); err != nil {

@@ -19,7 +19,7 @@ const EnvEndpoint = "COORDSVC_AGENT"
 // ErrNotStarted means that the child could not be started.
 var ErrNotStarted = errors.New("the command could not be started")
 
-// agent is one run.
+// agent supervises one child process that chooses its own work, and reports it to the service.
 type agent struct {
 	opts    Options
 	environ []string
@@ -28,7 +28,7 @@ type agent struct {
 	// ended is closed when the child has exited, and end is valid from then on.
 	ended chan struct{}
 	end   exitStatus
-	// noticed are the clouds' notices, as many as there can be.
+	// preemptions receives the clouds' preemption notices. Its buffer has room for all of them.
 	preemptions chan preemption.Notice
 
 	// leaving is the signal that will stop the child, once a shutdown has begun. due is when it is sent at the latest,
@@ -39,8 +39,8 @@ type agent struct {
 	killed  *time.Timer
 }
 
-// Run starts the command, supervises it until it exits, and returns the agent's exit code. The end of ctx stands for a
-// SIGTERM that arrived before Signals was set up.
+// Run starts the command, supervises it until it exits, and returns the agent's exit code. A cancelled ctx is treated
+// as a SIGTERM that arrived before Signals was set up.
 func Run(ctx context.Context, o Options) (int, error) {
 	if err := o.Validate(); err != nil {
 		return 0, err
@@ -106,7 +106,7 @@ func newStoppedTimer() *time.Timer {
 	return t
 }
 
-// begin starts the child and then the worker, which waits for nothing.
+// begin starts the child and then the worker. It does not wait for the service.
 func (a *agent) begin(life context.Context, w client.Options) error {
 	if err := w.Validate(); err != nil {
 		return err
@@ -125,7 +125,7 @@ func (a *agent) begin(life context.Context, w client.Options) error {
 // signalLag is how long a signal may take to reach Signals after it has ended the context.
 const signalLag = 50 * time.Millisecond
 
-// supervise is the child's life: it hands signals on until the child is gone.
+// supervise forwards signals to the child until it has exited.
 func (a *agent) supervise(ctx context.Context) {
 	defer a.due.Stop()
 	defer a.killed.Stop()
@@ -170,8 +170,8 @@ func (a *agent) supervise(ctx context.Context) {
 	}
 }
 
-// signalled hands a signal on. The first one that ends the child begins the drain, and follows when that
-// was acknowledged.
+// handleSignal forwards a signal to the child. The first stop signal begins the drain instead, and is forwarded once
+// the service has acknowledged that.
 func (a *agent) handleSignal(s os.Signal) (announced <-chan struct{}) {
 	if a.leaving != nil || !isStopSignal(s) {
 		a.sendStopSignal() // keep the signals in order
@@ -210,7 +210,7 @@ func (a *agent) leave(s os.Signal, d client.Departure) (announced <-chan struct{
 	return a.worker.Announced()
 }
 
-// send sends the signal that ends the child, once.
+// sendStopSignal sends the stop signal to the child, at most once.
 func (a *agent) sendStopSignal() {
 	if a.leaving != nil && !a.sent {
 		a.sent = true
@@ -218,7 +218,7 @@ func (a *agent) sendStopSignal() {
 	}
 }
 
-// drained is the worker's OnDrain: it ends with the child, and fails as the child does.
+// awaitChild is the worker's OnDrain callback. It returns when the child has exited, with an error if the child failed.
 func (a *agent) awaitChild(context.Context, client.Departure) error {
 	<-a.ended
 	if a.leaving != nil && a.end.signal == a.leaving { // a supervisor may have sent it before the agent did
@@ -227,12 +227,12 @@ func (a *agent) awaitChild(context.Context, client.Departure) error {
 	return a.child.failure(a.end)
 }
 
-// After a child has ended by itself, its restart waits for the last message: for goodbye, or in an outage for
-// shortGoodbye.
+// When a child exits by itself, the agent waits this long for its final message to be delivered, and less during an
+// outage, because the wait delays a restart.
 const finalMessageTimeout, finalMessageTimeoutInOutage = time.Second, 100 * time.Millisecond
 
-// announceExit reports the end of the child. A child that ended by itself is gone at once, and failed unless its
-// exit code is 0.
+// announceExit reports the child's exit to the service. A child that exited by itself is reported as terminated at
+// once, and as failed unless its exit code is 0.
 func (a *agent) announceExit() {
 	seen := a.worker.Snapshot()
 	if a.leaving != nil && seen.Status != "" { // the worker repeats its last message through a brief outage

@@ -18,22 +18,22 @@ import (
 	"github.com/coordsvc/coordsvc/client"
 )
 
-// shareEndpoint is where the programs of Options.Each report. Each run has a path of its own, so a program that was
-// told to stop cannot report for its successor.
+// shareEndpoint is the local HTTP server for the programs of Options.Each. Each run has its own path, so a program that
+// was told to stop cannot report for its successor.
 type shareEndpoint struct {
 	*endpoint
 
-	// owners begins to watch at the first question.
+	// owners returns the cache of subscription owners, which it starts on first use.
 	owners func() (*client.Owners, error)
 
 	mu   sync.Mutex
 	runs map[string]*shareRun
 }
 
-// shareRun is one run of a program.
+// shareRun is one run of the program for one subscription.
 type shareRun struct {
 	share *client.Share
-	// own is the share's Own. It fails when the program must stop.
+	// own waits until the subscription is owned, like client.Share.Own. It fails when the program must stop.
 	own func() (token int64, err error)
 	// owned is true once the program may know its token.
 	owned atomic.Bool
@@ -95,7 +95,7 @@ func (e *shareEndpoint) find(w http.ResponseWriter, r *http.Request) *shareRun {
 	return found
 }
 
-// own responds with the fencing token, once the previous owner has stopped.
+// awaitOwnership responds with the fencing token, once the previous owner has stopped.
 func (e *shareEndpoint) awaitOwnership(w http.ResponseWriter, r *http.Request) {
 	run := e.find(w, r)
 	if run == nil {
@@ -111,7 +111,7 @@ func (e *shareEndpoint) awaitOwnership(w http.ResponseWriter, r *http.Request) {
 	_, _ = fmt.Fprintln(w, token)
 }
 
-// stopping is a long poll that ends when the program is asked to stop.
+// awaitStop handles a long poll that returns when the program is asked to stop.
 func (e *shareEndpoint) awaitStop(w http.ResponseWriter, r *http.Request) {
 	run := e.find(w, r)
 	if run == nil {
@@ -148,10 +148,10 @@ func (e *shareEndpoint) handle(apply func(*shareRun, []byte) error) http.Handler
 	}
 }
 
-// maxBehindSeconds is about 30 years. A larger number is no age, but a timestamp or another unit.
+// maxBehindSeconds is about 30 years. A larger number is probably a timestamp, or in another unit.
 const maxBehindSeconds = 1e9
 
-// reportProgress takes a position, or an object with the position and the lag.
+// reportProgress parses and reports a position, or an object with the position and the lag.
 func reportProgress(share *client.Share, text []byte) error {
 	var report struct {
 		Position      *int64  `json:"position"`

@@ -60,7 +60,7 @@ func (a *agent) readFile(context.Context) ([]byte, error) {
 	return io.ReadAll(io.LimitReader(f, maxBodyBytes))
 }
 
-// commandTime is how long the state command may take.
+// stateCommandTimeout is how long the state command may take.
 const stateCommandTimeout = 5 * time.Second
 
 func (a *agent) runCommand(ctx context.Context) ([]byte, error) {

@@ -7,12 +7,13 @@ import (
 	"unicode"
 )
 
-// The words of a failure are its last lines, as far as the service keeps them beside the exit code.
+// These limit the lines of standard error that are reported with a failure, to what the service stores.
 const maxStderrLines, maxStderrBytes = 3, 150
 
 var colours = regexp.MustCompile(`\x1b\[[0-9;]*[a-zA-Z]`)
 
-// lastWords joins the last lines. It skips indented ones, which are usually the frames of a stack trace.
+// lastLines joins the last lines of standard error. It skips indented ones, which are usually the frames of a stack
+// trace.
 func lastLines(stderr string) string {
 	lines := strings.FieldsFunc(colours.ReplaceAllString(stderr, ""), func(r rune) bool {
 		return r == '\n' || r == '\r'

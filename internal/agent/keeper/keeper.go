@@ -14,21 +14,22 @@ const (
 	// linger is how long processes may outlive the first one before they are asked to stop. A logger in a pipeline
 	// needs that time to write its last lines.
 	linger = 500 * time.Millisecond
-	// RecycleEvery is the least time between two starts of a recycled program.
+	// RecycleEvery is the minimum time between two starts of a recycled program.
 	RecycleEvery = time.Second
-	// afterCrash is how long the other processes may take to stop after the first has crashed. Meanwhile the work seems
-	// to run.
+	// stopTimeoutAfterCrash is how long the remaining processes may take to stop after the main one has crashed. It is
+	// short, because the work appears to be running meanwhile.
 	stopTimeoutAfterCrash = time.Second
-	// search is how often the keeper looks for orphaned processes during a stop, unless the end of a child prompts it.
+	// orphanScanInterval is how often the keeper looks for orphaned processes during a stop. It also looks whenever a
+	// child exits.
 	orphanScanInterval = time.Second
-	// poll is how often the keeper checks, and kills again, while a program is ending.
+	// pollInterval is how often the keeper checks, and kills again, while a program is ending.
 	pollInterval = 20 * time.Millisecond
 )
 
 // IsKeeper reports whether this process was started as a keeper. It must then call Main, and exit.
 func IsKeeper() bool { return len(os.Args) == 2 && os.Args[0] == processName }
 
-// Main keeps one program, and returns when that has ended.
+// Main is the entry point of a keeper process. It supervises one program, and returns when that has ended.
 func Main() {
 	fd, _ := strconv.Atoi(os.Args[1])
 	syscall.CloseOnExec(fd)
@@ -47,7 +48,7 @@ func Main() {
 type keeper struct {
 	spec    Spec
 	reports *gob.Encoder
-	// orders is closed when the agent has died.
+	// orders delivers the agent's messages. It is closed when the agent has died.
 	orders              chan signalRequest
 	exits, terminations chan os.Signal
 	fuse                deadMansSwitch
@@ -57,7 +58,7 @@ type keeper struct {
 	// pid is that of the program's first process. exit is nil until that has ended.
 	pid  int
 	exit *Exit
-	// ordered is true once the agent has ordered a stop, or has died.
+	// stopRequested is true once the agent has requested a stop, or has died.
 	stopRequested bool
 	// stopAt and killAt are when the keeper will send these signals, or zero.
 	stopAt, killAt time.Time
@@ -96,8 +97,8 @@ func (k *keeper) run() {
 	k.report(last)
 }
 
-// catchSignals keeps the keeper alive if a supervisor signals all processes. signal.Ignore would be inherited by the
-// program. A SIGHUP that is ignored already, as under nohup, must be.
+// catchSignals keeps the keeper alive if a supervisor signals all processes. It does not use signal.Ignore, which the
+// program would inherit. A SIGHUP that is already ignored, as under nohup, stays ignored.
 func (k *keeper) catchSignals() {
 	signal.Notify(k.terminations, syscall.SIGTERM, syscall.SIGINT)
 	unread := make(chan os.Signal, 1)
@@ -175,7 +176,7 @@ func (k *keeper) awaitEnd() {
 	}
 }
 
-// nextLook returns a timer if the keeper must act without an event, and nil otherwise.
+// nextTimer returns a timer if the keeper must act without an event, and nil otherwise.
 func (k *keeper) nextTimer() <-chan time.Time {
 	switch {
 	case k.exit != nil || !k.killAt.IsZero():

@@ -65,8 +65,8 @@ var keepers = struct { //nolint:gochecknoglobals // children and descriptors bel
 	pids map[int]bool
 }{pids: map[int]bool{}}
 
-// startKeeper leaves the socket at its own descriptor. exec.Cmd.ExtraFiles would overwrite descriptor 3, which the
-// program may expect to inherit.
+// startKeeper starts the keeper process, which inherits the socket at its current descriptor. exec.Cmd.ExtraFiles would
+// overwrite descriptor 3, which the program may expect to inherit.
 func (p *Program) startKeeper(streams Streams) error {
 	adoptOrphans() // in case a keeper is killed
 	keepers.Lock()
@@ -103,7 +103,7 @@ func (p *Program) awaitKeeper() {
 	delete(keepers.pids, p.keeper.Process.Pid)
 }
 
-// killUnkept kills the descendants that have no keeper any more, and waits until they have ended.
+// killUnsupervised kills the descendants that have no keeper any more, and waits until they have ended.
 func killUnsupervised() {
 	for left := true; left; {
 		left = false
@@ -120,7 +120,8 @@ func killUnsupervised() {
 	}
 }
 
-// executable prefers the name that still works after an upgrade has replaced the file.
+// executable returns the path of this executable. It prefers a path that still works after an upgrade has replaced the
+// file.
 func executable() string {
 	const running = "/proc/self/exe"
 	if _, err := os.Stat(running); err == nil {

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// name is the keeper's argv[0]. It lacks "coordsvc", so that pkill -f coordsvc leaves the keeper to clean up.
+// processName is the keeper's argv[0]. It lacks "coordsvc", so that pkill -f coordsvc leaves the keeper to clean up.
 const processName = "agent-keeper"
 
 // Spec describes a program. It is the agent's first message.
@@ -14,7 +14,7 @@ type Spec struct {
 	Args, Environ []string
 	// StopSignal asks the program to stop, if the keeper does so on its own.
 	StopSignal syscall.Signal
-	// DrainTimeout is how long the other processes may take to stop after the first has ended in order by itself.
+	// DrainTimeout is how long the other processes may take to stop after the main process has exited cleanly.
 	DrainTimeout time.Duration
 	// AfterAgent is how long the program may take to stop after the agent has died. A negative value means for ever.
 	AfterAgent time.Duration
@@ -24,7 +24,7 @@ type Spec struct {
 	Recycle bool
 	// MayDetach ends the program with its first process, if that exits by itself. The others are left running.
 	MayDetach bool
-	// KeepStderr asks for the end of the program's standard error in Exit.
+	// KeepStderr makes Exit include the tail of the program's standard error.
 	KeepStderr bool
 }
 
@@ -37,16 +37,16 @@ type Exit struct {
 	Stderr string
 }
 
-// order is a later message of the agent.
+// signalRequest is a message from the agent that asks the keeper to send a signal.
 type signalRequest struct {
 	Signal syscall.Signal
 	// Stop is true if the signal asks the whole program to stop. Otherwise only its process group gets the signal.
 	Stop bool
-	// FirstOnly spares the other processes of that group.
+	// FirstOnly sends the signal only to the program's main process.
 	FirstOnly bool
 }
 
-// report is a message of the keeper. One field is set.
+// report is a message from the keeper to the agent. Exactly one field is set.
 type report struct {
 	// Started is the id of the program's first process.
 	Started int

@@ -48,7 +48,7 @@ func (t *tee) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// finish returns the end of what the program wrote. Call it when the program has ended.
+// finish returns the tail of the program's standard error. Call it when the program has ended.
 func (t *tee) finish() string {
 	_ = t.in.Close()
 	select {

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// orphaned returns the order that the agent's death stands for.
+// onAgentDeath returns the signal request to apply when the agent has died.
 func (k *keeper) onAgentDeath() signalRequest {
 	k.killWithin(k.spec.AfterAgent)
 	if k.stopRequested {
@@ -56,7 +56,8 @@ func (k *keeper) sendDueSignals(now time.Time) {
 	}
 }
 
-// graceOfLeftovers is how long the other processes may take to stop after the first has ended by itself.
+// leftoverGracePeriod returns how long the remaining processes may take to stop after the main process has exited by
+// itself.
 func (k *keeper) leftoverGracePeriod() time.Duration {
 	if *k.exit == (Exit{}) || k.exit.Signal == syscall.SIGTERM || k.exit.Signal == syscall.SIGINT {
 		return k.spec.DrainTimeout
@@ -88,5 +89,6 @@ func (k *keeper) signalAdopted() {
 	}
 }
 
-// process is a descendant. top is its ancestor among this process's children, or itself.
+// process is a descendant of the keeper. top is the keeper's direct child that it descends from, which may be the
+// process itself.
 type process struct{ pid, parent, group, top int }

@@ -12,9 +12,9 @@ import (
 // adoptOrphans makes this process the parent of every descendant whose own parent ends.
 func adoptOrphans() { _ = unix.Prctl(unix.PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0) } // Linux has had it since 3.4
 
-// fuse makes the kernel signal a process group when this process dies, as when the agent and the keeper are killed
-// together. It is a pipe with O_ASYNC: closing either end signals the owner of the other. The parent-death signal would
-// reach only the first process, and is cleared when that changes its user.
+// deadMansSwitch makes the kernel signal a process group when this process dies, as when the agent and the keeper are
+// killed together. It is a pipe with O_ASYNC: closing either end signals the owner of the other. The parent-death
+// signal would reach only the first process, and is cleared when that changes its user.
 type deadMansSwitch struct {
 	ends  [2]int
 	ready bool
@@ -41,7 +41,7 @@ func (f *deadMansSwitch) disarm() {
 	}
 }
 
-// outlivesChildren is false, because a subreaper without children has no descendants.
+// hasSurvivors always returns false on Linux, because a subreaper without children has no descendants.
 func hasSurvivors(int) bool { return false }
 
 // descendants returns this process's descendants, parents before their children.

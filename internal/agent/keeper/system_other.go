@@ -12,7 +12,7 @@ func (deadMansSwitch) arm(int, syscall.Signal) {}
 
 func (deadMansSwitch) disarm() {}
 
-// outlivesChildren reports whether the program's process group still has a member.
+// hasSurvivors reports whether the program's process group still has a member.
 func hasSurvivors(group int) bool { return syscall.Kill(-group, 0) == nil }
 
 func descendants() []process { return nil }

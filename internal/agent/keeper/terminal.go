@@ -8,7 +8,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// terminal is the standard input, if the agent runs in its foreground. The program then takes the agent's place there.
+// terminal is the controlling terminal on standard input. If the agent runs in its foreground, the program becomes the
+// foreground process group instead.
 type terminal struct {
 	owned bool
 	// agent is the agent's process group.

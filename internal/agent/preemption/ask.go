@@ -17,7 +17,7 @@ const (
 	maxResponse = 256 << 10
 )
 
-// transport uses no proxy, because the proxy's metadata would describe another machine.
+// newTransport returns an HTTP transport without a proxy, because a proxy would return the metadata of its own machine.
 func newTransport(o *Options) *http.Transport {
 	dial := o.dial
 	if dial == nil {
@@ -30,7 +30,7 @@ func newTransport(o *Options) *http.Transport {
 
 func noRedirect(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
 
-// asker asks one metadata service.
+// metadataClient sends requests to one cloud's metadata service.
 type metadataClient struct {
 	base string
 	http *http.Client
@@ -41,11 +41,11 @@ type reply struct {
 	status int
 	header http.Header
 	body   string
-	// now is the time there.
+	// now is the time by the metadata service's clock.
 	now time.Time
 }
 
-// header is one of a request.
+// header is an HTTP request header.
 type header struct{ name, value string }
 
 func (a *metadataClient) do(

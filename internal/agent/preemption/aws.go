@@ -17,20 +17,20 @@ const (
 
 	awsTokenHeader = "X-aws-ec2-metadata-token"             //nolint:gosec // its name
 	awsTTLHeader   = "X-aws-ec2-metadata-token-ttl-seconds" //nolint:gosec // its name
-	// awsTTL is the longest there is.
+	// awsTTL is the longest lifetime that AWS allows for a session token.
 	awsTTL = 6 * time.Hour
 )
 
-// aws asks EC2's instance metadata service, version 2.
+// aws polls EC2's instance metadata service (IMDSv2).
 type aws struct {
 	ask              *metadataClient
 	drainOnRebalance bool
 	logger           *slog.Logger
 
 	token string
-	// renew is when the token is old enough for a new one.
+	// renew is when to request a new token.
 	renew time.Time
-	// recommended is the recommendation to rebalance that was logged, at logged.
+	// recommended is the last rebalance recommendation that was logged, and logged is when that was.
 	recommended string
 	logged      time.Time
 }
@@ -75,7 +75,7 @@ func (a *aws) pollRecommendation(ctx context.Context) (*Notice, error) {
 	if a.drainOnRebalance {
 		return &Notice{Cloud: AWS, What: "rebalance recommendation"}, nil
 	}
-	// A recommendation may be renewed all the time.
+	// AWS may renew a recommendation at any time, so the log line is rate-limited.
 	if a.recommended != recommendation.NoticeTime && (a.logged.IsZero() || time.Since(a.logged) >= logInterval) {
 		a.recommended = recommendation.NoticeTime
 		a.logged = time.Now()

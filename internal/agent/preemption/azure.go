@@ -15,15 +15,15 @@ const (
 	azureName   = "/metadata/instance/compute/name?api-version=2021-02-01&format=text"
 )
 
-// azure asks for the scheduled events of the virtual machine. It never starts (acknowledges) one: that would cut the
-// notice short, and for every machine that is in the event.
+// azure polls the scheduled events of an Azure virtual machine. It never acknowledges an event, because that would cut
+// the notice period short for every machine in the event.
 type azure struct {
 	ask   *metadataClient
 	asked bool
 }
 
-// pause is short because a notice of a spot eviction comes only 30 s ahead, and no shorter because several agents may
-// share a machine, and so what its metadata service takes, which is five requests a second.
+// pause returns a short polling interval, because a spot eviction is announced only 30 s ahead. It is no shorter
+// because several agents may share the machine's limit of five requests a second.
 func (a *azure) pause() time.Duration { return 2 * time.Second }
 
 func (a *azure) poll(ctx context.Context) (*Notice, error) {
@@ -39,7 +39,7 @@ func (a *azure) poll(ctx context.Context) (*Notice, error) {
 	if !slices.ContainsFunc(document.Events, azureEvent.removesMachine) {
 		return nil, nil
 	}
-	// Events of all machines of a scale set or availability set come in.
+	// The response includes the events of all machines in the scale set or availability set.
 	name, err := a.get(ctx, azureName)
 	if err != nil {
 		return nil, err

@@ -1,7 +1,7 @@
-// Package preemption watches the metadata service of a cloud for the notice that this machine is about
-// to be taken away.
+// Package preemption watches the metadata service of a cloud for the notice that this machine is about to be taken
+// away.
 //
-// What must hold:
+// Invariants:
 //
 //   - It only watches: no notice is acknowledged (Azure would take the machine away sooner then, from the whole set),
 //     and nothing is written anywhere.
@@ -10,9 +10,9 @@
 //   - The time that is left is counted on the metadata service's clock, if it sends the time: a wrong clock of the
 //     machine neither shortens nor lengthens it.
 //
-// What it does not do: decide what becomes of a worker. That is the agent's.
+// The agent decides what a notice means for the worker.
 //
 // # Reasons
 //
-// Three small clients stand in for the clouds' SDKs, to keep the agent's memory low.
+// Three small clients are used instead of the clouds' SDKs, to keep the agent's memory low.
 package preemption

@@ -17,14 +17,14 @@ const (
 	gcpPoll = time.Minute
 )
 
-// gcp waits at Compute Engine's metadata server until it changes its mind.
+// gcp long-polls Compute Engine's metadata server for a preemption.
 type gcp struct {
 	ask *metadataClient
 	// seen is the ETag of the newest response. With it, the next request waits for a change.
 	seen string
 }
 
-// pause is for a server that does not wait.
+// pause returns the polling interval for a server that does not support long polls.
 func (g *gcp) pause() time.Duration { return time.Second }
 
 func (g *gcp) poll(ctx context.Context) (*Notice, error) {

@@ -11,14 +11,14 @@ import (
 	"time"
 )
 
-// The clouds, as they are named in Options.
+// The names of the clouds in Options.Clouds.
 const (
 	AWS   = "aws"
 	GCP   = "gcp"
 	Azure = "azure"
 )
 
-// Options say what is watched.
+// Options configures Watch.
 type Options struct {
 	// Clouds are the clouds whose metadata service is polled.
 	Clouds []string
@@ -28,7 +28,7 @@ type Options struct {
 	Rebalance bool
 	Logger    *slog.Logger
 
-	// dial is how a test without sockets connects.
+	// dial replaces the network dialer in tests.
 	dial func(ctx context.Context, network, address string) (net.Conn, error)
 }
 
@@ -60,7 +60,7 @@ func (o *Options) Validate() error {
 	return nil
 }
 
-// everywhere is the link-local address that all three metadata services have. It works without DNS.
+// linkLocalURL is the link-local address that all three metadata services have. It works without DNS.
 const linkLocalURL = "http://169.254.169.254"
 
 func (o *Options) base() string {
@@ -78,8 +78,8 @@ type Notice struct {
 	Within time.Duration
 }
 
-// least is the time that is assumed if the cloud's deadline has already passed, so that a last notification can still
-// be sent.
+// minNotice is the time that is assumed if the cloud's deadline has already passed, so that a last notification can
+// still be sent.
 const minNotice = time.Second
 
 // until is the time from now to at, both on the metadata service's clock.

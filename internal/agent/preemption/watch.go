@@ -10,9 +10,10 @@ import (
 )
 
 const (
-	// longestPause is between two questions to a service that fails: of the shortest window, 30 s, enough must be left.
+	// maxRetryDelay is the longest wait before a failing metadata service is polled again. It leaves most of the
+	// shortest notice period, which is 30 s.
 	maxRetryDelay = 10 * time.Second
-	// remind is how often trouble is logged.
+	// logInterval is the minimum time between two log lines about the same problem.
 	logInterval = 10 * time.Minute
 )
 
@@ -20,7 +21,7 @@ const (
 type source interface {
 	// poll asks the metadata service once, which may be a long poll. It returns nil while there is no notice.
 	poll(ctx context.Context) (*Notice, error)
-	// pause is the time between two looks.
+	// pause returns the time between two polls.
 	pause() time.Duration
 }
 
@@ -57,7 +58,7 @@ type watcher struct {
 	opts   *Options
 	cloud  string
 	source source
-	// complained is when an error was last logged, so that a flapping metadata service does not flood the log.
+	// lastLogged is when an error was last logged, so that a flapping metadata service does not flood the log.
 	lastLogged time.Time
 }
 
