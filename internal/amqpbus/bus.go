@@ -19,7 +19,7 @@ type Bus struct {
 	mu sync.Mutex
 	// publishing is nil while there is no connection to publish on.
 	publishing *publisherConn
-	// consumeErr and publishes are the current errors of the two connections, or nil while they work.
+	// consumeErr and publishErr are the current errors of the two connections, or nil while they work.
 	consumeErr, publishErr error
 }
 

@@ -27,7 +27,8 @@ type consumer struct {
 	bus      *Bus
 	receiver bus.Receiver
 	outages  *bus.Outages
-	// lacksShutdownQueue is true while the replica's own queue must deliver the shutdown notifications.
+	// lacksShutdownQueue is true while the shared shutdown queue is unavailable. The replica's own queue then delivers
+	// the shutdown notifications.
 	lacksShutdownQueue bool
 }
 

@@ -1,5 +1,5 @@
-// Package amqpbus is the bus on RabbitMQ: it carries heartbeats, shutdown notifications and work assignments between
-// workers and the leader, on the reserved topics of eventsource-py's protocol.
+// Package amqpbus implements the message bus on RabbitMQ. It carries heartbeats, shutdown notifications and work
+// assignments between workers and the leader, on the reserved topics of eventsource-py's protocol.
 //
 //	                             ┌─ heartbeat, work_assignment ─▶ a queue of the consumer's own
 //	topic exchange (and others   │    (exclusive, TTL = heartbeat timeout, oldest dropped when full)

@@ -10,7 +10,7 @@ import (
 
 // RabbitMQ accepts headers that the client library cannot parse. The library then closes the connection, and the broker
 // delivers the same message to the next one. So each connection replaces such headers before the library reads them.
-// The message then goes to the dead-letter queue like any other poison.
+// The message then goes to the dead-letter queue like any other invalid message.
 
 // headerUnreadable is the header that replaces all headers of such a message.
 const headerUnreadable = "coordsvc-unreadable-headers"
@@ -28,10 +28,10 @@ const (
 	maxChecked = 4 * maxFrame
 )
 
-// The limits of amqp091-go's read.go.
+// These are the limits of amqp091-go's parser, from its read.go.
 const maxDepth, maxElements = 32, 8192
 
-// checkedConn is a connection whose content headers the library can parse.
+// checkedConn wraps a connection, and replaces the message headers that the client library could not parse.
 type checkedConn struct {
 	net.Conn
 
@@ -80,7 +80,8 @@ func (c *checkedConn) nextFrame() error {
 	return nil
 }
 
-// withReadableHeaders returns the frame of a content header, with other headers if the library cannot parse them.
+// withReadableHeaders returns a content header frame unchanged if the library can parse its headers, and otherwise with
+// replacement headers.
 func withReadableHeaders(frame []byte) []byte {
 	at := framePrefix + flagsAt
 	if len(frame) < at+2 {
@@ -103,7 +104,7 @@ func withReadableHeaders(frame []byte) []byte {
 	return frame
 }
 
-// cutSized cuts off a value that begins with its size.
+// cutSized splits off a length-prefixed value.
 func cutSized(data []byte) (value, rest []byte, whole bool) {
 	if len(data) < 4 || int64(binary.BigEndian.Uint32(data)) > int64(len(data)-4) {
 		return nil, nil, false
@@ -112,7 +113,7 @@ func cutSized(data []byte) (value, rest []byte, whole bool) {
 	return data[4:end], data[end:], true
 }
 
-// isReadable checks the content of a table, whose fields are named, or of an array.
+// isReadable reports whether the library can parse the content of an AMQP table (if named is true) or array.
 func isReadable(data []byte, named bool, depth int) bool {
 	for elements := 0; len(data) > 0; elements++ {
 		if named {

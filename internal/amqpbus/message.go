@@ -32,8 +32,8 @@ func (b *Bus) toPublishing(m *bus.Message) amqp.Publishing {
 	return p
 }
 
-// open converts a delivery to a message. Behind a fanout exchange, the routing key can be anything, so the topic then
-// comes from the exchange's name or from the body.
+// toMessage converts a delivery to a bus.Message. Behind a fanout exchange, the routing key can be anything, so the
+// topic then comes from the exchange's name or from the body.
 func toMessage(d *amqp.Delivery) *bus.Message {
 	m := &bus.Message{Source: d.Exchange, RoutingKey: d.RoutingKey, Sender: d.UserId, Body: d.Body}
 	switch {

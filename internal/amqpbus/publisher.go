@@ -16,7 +16,7 @@ import (
 // closeTimeout is the timeout for closing a connection. It is short, because a stop closes two in a row.
 const closeTimeout = 400 * time.Millisecond
 
-// publishing is a connection for publishing. Heartbeats have their own channel, so that they delay no other message.
+// publisherConn is a connection for publishing. Heartbeats have their own channel, so that they delay no other message.
 type publisherConn struct {
 	conn            *amqp.Connection
 	beats, messages *amqp.Channel
@@ -139,8 +139,8 @@ func (p *publisherConn) watch(b *Bus, outages *bus.Outages) <-chan error {
 	return ended
 }
 
-// followBlocks tracks the broker's blocks. A block stays in force when the connection ends, because workers may still
-// be blocked. It ends when the next connection's first probe comes back.
+// trackBlocks tracks whether the broker blocks publishers. A block is remembered after the connection ends, because
+// workers may still be blocked. It is cleared when the next connection's first probe comes back.
 func (p *publisherConn) trackBlocks(b *Bus, outages *bus.Outages, blocked <-chan amqp.Blocking) {
 	for probed := p.probed; ; probed = nil {
 		var reason error

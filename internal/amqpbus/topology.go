@@ -17,8 +17,8 @@ import (
 // maxPoisonBytes bounds the dead-letter queue, because a sender chooses the size of its messages.
 const maxPoisonBytes = 64 << 20
 
-// declareTimeout is well below setupTimeout. RabbitMQ 4.2 takes over a minute to refuse a classic queue whose node was
-// killed, and heartbeats must not wait for that.
+// declareTimeout limits the declaration of one queue, and is well below setupTimeout. RabbitMQ 4.2 takes over a minute
+// to reject a classic queue whose node was killed, and heartbeats must not wait for that.
 const declareTimeout = 2 * time.Second
 
 var errNoResponse = errors.New("RabbitMQ does not answer; the queue's node may be down")
@@ -75,7 +75,7 @@ func (b *Bus) declare(conn *amqp.Connection) (topology, error) {
 	return t, err
 }
 
-// declareQueues declares some shared queues side by side, and returns the errors by the queues' names. A declaration
+// declareQueues declares some shared queues concurrently, and returns the errors by the queues' names. A declaration
 // that gets no answer in time stays on its own channel until the broker answers or the connection ends.
 func (b *Bus) declareQueues(conn *amqp.Connection, names iter.Seq[string]) map[string]error {
 	type result struct {
@@ -131,9 +131,9 @@ func (b *Bus) bind(ch *amqp.Channel, t topology) error {
 	return nil
 }
 
-// keepBound repeats the bindings. RabbitMQ drops them without notice when their exchange is deleted, so a recreated
-// exchange would deliver nothing. If the exchange is missing, the error makes the bus declare everything again. The
-// same holds for the dead-letter queue, which has no consumer that would notice.
+// keepBound declares the bindings again every few seconds. RabbitMQ silently drops them when their exchange is deleted,
+// so a recreated exchange would deliver nothing. If the exchange or the dead-letter queue is missing, it sends an error
+// to ended, which makes the bus declare everything again.
 func (b *Bus) keepBound(ctx context.Context, conn *amqp.Connection, t topology, ended chan<- error) {
 	for bus.SleepWithJitter(ctx, b.options.Silence) {
 		if err := b.bindAgain(conn, t); err != nil {
