@@ -52,8 +52,8 @@ func (a *API) authenticate(r *http.Request, path string) (*http.Request, error) 
 	return r.WithContext(auth.With(r.Context(), p)), nil
 }
 
-// rejectUnauthenticated responds to a request that admit has rejected. A browser sends no token to /docs, so it gets a
-// page that asks for one.
+// rejectUnauthenticated responds to a request that authenticate has rejected. A browser sends no token to /docs, so it
+// gets a page that asks for one.
 func (a *API) rejectUnauthenticated(w http.ResponseWriter, r *http.Request, path string, err error) {
 	setSecurityHeaders(w.Header())
 	if errors.Is(err, errUnauthenticated) && a.wantsViewer(r, path) {
@@ -120,7 +120,7 @@ func (a *API) authorizeRouted(c echo.Context, operation string, request any) err
 	return a.withHint(r, operation, s.group, err)
 }
 
-// withHint adds a hint to a 403 if a line in the token file would grant the missing right.
+// withHint adds advice to a 403 error if a line in the token file would grant the missing right.
 func (a *API) withHint(r *http.Request, operation, group string, err error) error {
 	p := auth.From(r.Context())
 	if err == nil || p.Entries == nil {
@@ -145,7 +145,7 @@ func (a *API) withHint(r *http.Request, operation, group string, err error) erro
 func (a *API) authorize(r *http.Request, operation string, request any) error {
 	p, err := a.checkScope(r, operation)
 	call := a.rules[operation]
-	// A batch names no instance: each of its heartbeats is counted by itself.
+	// A batch is not rate limited as a whole, because each of its heartbeats is counted separately.
 	counted := isLimitedPerWorker(call) && operation != opBatch && a.opts.Limiter.IsLimited(r)
 	if err != nil || p == nil && !counted {
 		return err
@@ -226,7 +226,7 @@ func (a *API) checkBinding(p *auth.Principal, b *contract.Binding, s subject) er
 	return &forbiddenError{auth.RefusedBinding, detail}
 }
 
-// speaksForCandidate reports whether a principal may act as a candidate in an election. A candidate's identity is its
+// mayActAsCandidate reports whether a principal may act as a candidate in an election. A candidate's identity is its
 // instance id, optionally followed by a suffix that differs for each process.
 func mayActAsCandidate(p *auth.Principal, identity string) bool {
 	end := strings.LastIndexByte(identity, '/')

@@ -15,8 +15,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// audited marks an operator's request for the audit. Without tokens, only a call that no worker may make shows that
-// an operator sent it.
+// withAuditInfo marks an operator's request so that it is recorded in the audit log. Without authentication, a request
+// counts as an operator's only if no worker may make that call.
 func (a *API) withAuditInfo(r *http.Request, operation string) *http.Request {
 	call := a.rules[operation]
 	if call == nil || !call.Audited() {

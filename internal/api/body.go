@@ -21,13 +21,13 @@ import (
 // maxPooledBuffer is the size of the largest body buffer that goes back into the pool.
 const maxPooledBuffer = 64 << 10
 
-// bodies reads request bodies into pooled buffers, and decodes them.
+// bodyReader reads request bodies into pooled buffers, and decodes them.
 type bodyReader struct {
 	limit, batchLimit int64
 	buffers           sync.Pool
-	// vocabularies has the known keys of each call, by method and route.
+	// knownNames has the known keys of each call, by method and route.
 	knownNames map[string]*knownNames
-	// noteRefusal records why a worker's message was rejected.
+	// recordInvalid records why a worker's message was rejected.
 	recordInvalid func(context.Context, model.PeerKey, model.MessageKind, error)
 }
 

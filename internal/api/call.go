@@ -13,8 +13,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model"
 )
 
-// call is the middleware of the generated server. It applies the contract's rules for access, the audit and query
-// parameters.
+// applyContract is the middleware of the generated server. It applies openapi.yaml's rules for access, auditing and
+// query parameters.
 func (a *API) applyContract(next apigen.StrictHandlerFunc, operation string) apigen.StrictHandlerFunc {
 	return func(c echo.Context, request any) (any, error) {
 		if err := a.authorizeRouted(c, operation, request); err != nil {

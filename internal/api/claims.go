@@ -91,5 +91,5 @@ func claim(c query.Claim) apigen.Claim {
 	}
 }
 
-// signed converts a counter to the int64 of the API. No counter comes near that type's limit.
+// toInt64 converts a counter to the int64 of the API. No counter comes near that type's limit.
 func toInt64(n uint64) int64 { return int64(min(n, math.MaxInt64)) }

@@ -13,7 +13,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model/wire"
 )
 
-// responseTime returns a time as responses have it: in UTC, and truncated to microseconds.
+// responseTime converts a time for a response: to UTC, and truncated to microseconds.
 func responseTime(t time.Time) time.Time { return t.UTC().Truncate(time.Microsecond) }
 
 func timeOrNull(t time.Time) *time.Time { return orNull(responseTime(t)) }
@@ -26,7 +26,7 @@ func orNull[T comparable](v T) *T {
 	return &v
 }
 
-// optional converts a value that may be absent.
+// optional applies convert to a pointer's value. It returns nil for nil.
 func optional[From, To any](from *From, convert func(From) To) *To {
 	if from == nil {
 		return nil
@@ -48,7 +48,7 @@ func duration(s float64) time.Duration {
 	return time.Duration(math.Round(ns))
 }
 
-// each maps a slice. It never returns nil, so that an empty list is encoded as [].
+// mapSlice converts each element of a slice. It never returns nil, so that an empty list is encoded as [].
 func mapSlice[From, To any](from []From, convert func(From) To) []To {
 	to := make([]To, len(from))
 	for i := range from {

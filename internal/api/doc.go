@@ -1,7 +1,7 @@
-// Package api is the HTTP API. Types, routes and the handlers' interface are generated from openapi.yaml into
-// apigen. Each resource has a file of thin handlers. If a handler returns an error, its response is ignored.
+// Package api is the HTTP API. Types, routes and the handlers' interface are generated from openapi.yaml into apigen.
+// Each resource has a file of thin handlers. If a handler returns an error, its response is ignored.
 //
-//   - call.go, access.go, audit.go, rate.go: the contract's rules, applied before each handler
+//   - call.go, access.go, audit.go, rate.go: openapi.yaml's access rules, applied before each handler
 //   - body.go: request bodies, which package wire decodes
 //   - problem.go, errors.go: the one table from error sentinels to application/problem+json
 //   - handler.go: the middleware for panics, cross-site requests, security headers and HEAD
@@ -15,8 +15,8 @@
 // package validates only syntax and types, and package model validates ranges. A request that is rejected with 4xx has
 // changed nothing. An id in a path is unescaped exactly once.
 //
-// Heartbeats, plain and held, bypass the router and the strict server, because they are thousands of times more
-// frequent than all other calls. They get the same responses as from the generated routes.
+// Heartbeats, including long-polling ones, bypass the router and the strict server, because they are thousands of times
+// more frequent than all other calls. They get the same responses as from the generated routes.
 //
 // # Failure
 //

@@ -10,7 +10,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/api/contract"
 )
 
-// docsCSS is the style of the index. The viewer's files are among the dashboard's, which need no token.
+// docsCSS is the style sheet of the /docs index. Swagger UI's files are served with the dashboard's static files.
 const docsCSS = "#index { font: 15px/1.7 system-ui, sans-serif; max-width: 60em; margin: auto; }\n"
 
 //go:embed docs.html.tmpl
@@ -26,9 +26,10 @@ func servedSpec(spec []byte, basePath string) []byte {
 	return bytes.Replace(spec, []byte("servers:\n  - url: /\n"), []byte("servers:\n  - url: "+basePath+"\n"), 1)
 }
 
-// docsPage is /docs. Its index has an anchor for each call and schema, for readers and link checkers without script.
+// docsPage is the data for the /docs page. Its index lists each call and schema with an anchor, and works without
+// JavaScript.
 type docsPage struct {
-	// Index is nil for a caller without a token. The viewer then asks for one.
+	// Index is nil for a caller without a token. The page then asks for one.
 	Index *contract.Contract
 	// Viewer is true if the page shows Swagger UI instead of the index.
 	Viewer bool

@@ -71,8 +71,8 @@ func (h *handlers) ListElections(
 	}, err
 }
 
-// candidate returns the election and the caller's identity from a request. A group in the query takes precedence over
-// one in the body.
+// parseCandidate returns the election and the caller's identity from a request. A group in the query takes precedence
+// over one in the body.
 func parseCandidate(inQuery, inBody *string, name, identity string) (coordinator.Lease, error) {
 	t := coordinator.Lease{Group: wire.Value(inQuery), Name: name, Identity: identity}
 	var wrong wire.Fields
@@ -83,7 +83,7 @@ func parseCandidate(inQuery, inBody *string, name, identity string) (coordinator
 	return t, wrong.Err()
 }
 
-// lease returns the lease that a request claims to hold.
+// parseLease returns the lease that a request claims to hold.
 func parseLease(group *string, name string, b *apigen.TermRequest) (coordinator.Lease, error) {
 	t, err := parseCandidate(group, b.Group, name, b.Identity)
 	if b.Epoch < 0 {

@@ -9,7 +9,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/webhook"
 )
 
-// kind maps an error to a problem type. It is a row of the table in kinds.
+// errorMapping maps a sentinel error to a problem type.
 type errorMapping struct {
 	is error
 	// slug names one of ProblemTypes.
@@ -20,7 +20,8 @@ type errorMapping struct {
 	retryAfter time.Duration
 }
 
-// kinds maps errors to problems, and the first match wins. It must have every sentinel error of the package model.
+// errorMappings returns the table that maps errors to problem types. The first match wins. It must cover every sentinel
+// error of package model.
 func errorMappings() []errorMapping {
 	const unavailable = "The change may not be stored. Retry the request."
 	return []errorMapping{

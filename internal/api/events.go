@@ -41,7 +41,7 @@ func (a *API) events(w http.ResponseWriter, r *http.Request, params apigen.ListE
 	return a.writeEventPage(w, source, filter)
 }
 
-// withOffset restores the plus sign of a time's offset, which is a space in a query that was not escaped.
+// restorePlusSign repairs a time whose "+01:00" has become " 01:00", because the caller did not escape the query.
 func restorePlusSign(text *string) *string {
 	return optional(text, func(t string) string { return unescapedPlus.ReplaceAllString(t, "+$1") })
 }

@@ -27,7 +27,8 @@ func (h *handlers) ExportGroupWithFormer(
 	return NewExport(h.service.View(), r.Group, time.Now(), true)
 }
 
-// Export writes a group one subscription at a time, because its JSON can be larger than the service's spare memory.
+// Export streams a group's export one subscription at a time, because its JSON can be larger than the service's spare
+// memory.
 type Export struct {
 	from *state.State
 	// head is the export without its lists.
@@ -36,7 +37,8 @@ type Export struct {
 	withFormer bool
 }
 
-// NewExport finds a group in the service's state or in a backup's, or returns ErrNotFound.
+// NewExport prepares the export of a group from the service's state or a backup's. It returns ErrNotFound for an
+// unknown group.
 func NewExport(s *state.State, group string, takenAt time.Time, withFormer bool) (*Export, error) {
 	if group == "" { // an empty group would select all groups
 		return nil, model.Invalid("/group", "is empty")

@@ -23,7 +23,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/query"
 )
 
-// contentPolicy lets pages use nothing but this service's own files, and no inline script or style.
+// contentPolicy is the Content-Security-Policy. It allows only this service's own files, and no inline script or style.
 const contentPolicy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; " +
 	"connect-src 'self'; form-action 'self'; base-uri 'none'; frame-ancestors 'none'"
 

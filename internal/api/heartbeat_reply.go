@@ -54,8 +54,8 @@ func appendHeartbeatReply(dst []byte, reply *coordinator.HeartbeatReply) ([]byte
 	return append(dst, '}'), nil
 }
 
-// isUsual reports whether a reply can take the fast path: it has no instructions except for its list of subscriptions,
-// and no text that needs escaping.
+// canUseFastEncoding reports whether a reply can take the fast path: it has no instructions except for its list of
+// subscriptions, and no text that needs escaping.
 func canUseFastEncoding(reply *coordinator.HeartbeatReply) bool {
 	orders := len(reply.Claims) + len(reply.Assignments) + len(reply.Directives) + len(reply.Lost)
 	if orders > 0 || reply.VersionFailing || reply.Receipts != nil || reply.Typos != nil ||

@@ -14,12 +14,12 @@ import (
 // minWindow is the drain time that a worker gets if a termination notice arrives late.
 const minWindow = time.Second
 
-// nodeEvent says how to drain for one kind of event of the AWS Node Termination Handler.
+// nodeEvent describes the drain that one kind of event of the AWS Node Termination Handler causes.
 type nodeEvent struct {
 	// intent is empty if the event causes no drain.
 	intent model.Intent
 	window time.Duration
-	// windowIsLimit is true if the drain never takes longer than its window, whatever time the event names.
+	// windowIsLimit is true if the drain is limited to window, even if the event names a later time.
 	windowIsLimit bool
 }
 

@@ -23,7 +23,7 @@ func (r *routes) OpenLifeline(c echo.Context) error {
 	return r.ServerInterface.OpenLifeline(c)
 }
 
-// OpenLifeline only builds the response. The replica that has the worker's connection acts on it: see
+// OpenLifeline only builds the response. The replica that holds the worker's connection then watches it: see
 // cluster/lifeline.go.
 func (h *handlers) OpenLifeline(
 	ctx context.Context, r apigen.OpenLifelineRequestObject,

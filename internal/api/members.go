@@ -67,8 +67,8 @@ func (h *handlers) ListMembers(
 	}, err
 }
 
-// readConfig canonicalizes a member's JSON config, so that only a real change restarts its subscription. Numbers stay
-// as they were written, because rounding would change large ones.
+// readConfig returns a member's JSON config in canonical form, so that only a real change restarts its subscription.
+// Numbers stay as they were written, because rounding would change large ones.
 func readConfig(wrong *wire.Fields, pointer string, raw *jsontext.Value) string {
 	if raw == nil {
 		return ""

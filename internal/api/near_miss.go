@@ -26,23 +26,23 @@ import (
 // been checked.
 const nearMissKey = "near_miss"
 
-// vocabulary has the keys and query parameters that an operator's call accepts.
+// knownNames has the keys and query parameters that an operator's call accepts.
 type knownNames struct {
 	parameters, keys []string
-	// responseKeys has the keys of the call's response. They are no typos, because a caller may send an edited response
-	// back.
+	// responseKeys has the keys of the call's response. They are accepted in a request too, because a caller may edit a
+	// response and send it back.
 	responseKeys []string
-	// items has the vocabulary of each key whose value is a list of objects.
+	// items has the known names for each key whose value is a list of objects.
 	items map[string]*knownNames
 	// closed is true if the body's schema allows no additional properties.
 	closed bool
-	// changes is false for a read.
+	// changes is true if the call changes something.
 	changes bool
-	// strict refuses every near miss. pauses is true for a call that pauses subscriptions.
+	// strict is true if every typo fails the call. pauses is true for a call that pauses subscriptions.
 	strict, pauses bool
 }
 
-// vocabulariesOf returns the vocabulary of each operator's call, by method and route.
+// knownNamesByRoute returns the known names of each operator's call, by method and route.
 func knownNamesByRoute(calls map[string]*contract.Call) map[string]*knownNames {
 	all := map[string]*knownNames{}
 	for _, call := range calls {
@@ -84,7 +84,7 @@ func (v *knownNames) checkQuery(response http.Header, raw string) (name, detail 
 	return v.nearMiss(response, slices.Sorted(maps.Keys(query)), v.parameters)
 }
 
-// checkObject is checkQuery for the keys of a body. It leaves other mistakes to the decoder.
+// checkObject is like checkQuery, for the keys of a JSON body. It leaves other mistakes to the decoder.
 func (v *knownNames) checkObject(response http.Header, pointer string, body []byte) error {
 	var object map[string]jsontext.Value
 	if json.Unmarshal(body, &object, jsontext.AllowDuplicateNames(true)) != nil {
@@ -111,7 +111,7 @@ func (v *knownNames) checkObject(response http.Header, pointer string, body []by
 // maxCompared limits how many unknown names of one request are compared with the known ones.
 const maxCompared = 100
 
-// The names that limit a change.
+// These names restrict what a call changes, so a typo in them must fail the call.
 const dryRun, pauseDuration = "dry_run", "duration_seconds"
 
 // nearMiss finds a given name that is probably a typo of a known one.
@@ -135,12 +135,13 @@ func (v *knownNames) nearMiss(response http.Header, given, known []string) (name
 	return "", ""
 }
 
-// limits reports whether a key or parameter restricts a change, so that ignoring a typo of it would do harm.
+// restrictsChange reports whether a key or parameter restricts a change, so that ignoring a typo of it would do harm.
 func (v *knownNames) restrictsChange(name string) bool {
 	return name == dryRun || name == pauseDuration && v.pauses
 }
 
-// misplaced describes a name that limits a change, but has no effect where it stands. Otherwise it returns "".
+// misplaced returns an explanation if a name such as dry_run was sent to a call or in a place where it has no effect.
+// Otherwise it returns "".
 func (v *knownNames) misplaced(name string) string {
 	switch meant := spelling.NearMiss(name, []string{dryRun, pauseDuration}); {
 	case meant == pauseDuration && v.pauses:

@@ -31,7 +31,7 @@ type Options struct {
 	Access Access
 	// Limiter limits the rate of requests. By default, there is no general limit.
 	Limiter *ratelimit.Limiter
-	// Refused, if set, is called with one of auth.RefusalReasons for each rejected request.
+	// OnRejected is called with one of auth.RefusalReasons for each rejected request. It may be nil.
 	OnRejected func(reason string)
 
 	// Ready reports whether this replica should get traffic, and if not, why. /readyz adds the dependencies that are

@@ -32,7 +32,7 @@ func (h *handlers) ListOrphans(
 		InstanceID:   wire.Value(p.InstanceID), Claimable: wire.Value(p.Claimable), Version: wire.Value(p.Version),
 	}
 	read := h.readerOf(ctx).Orphans
-	// Generated clients send the default, which is 0.
+	// A wait of 0 is ignored, because generated clients send it as the default.
 	if wait, _ := readWait(wire.Value(p.Wait)); wait > 0 || p.Wait != nil && q.Claimable {
 		if !q.Claimable {
 			return nil, model.Invalid("/wait", "is for orphans that can be claimed; add claimable=true, or leave it out")

@@ -11,13 +11,13 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model"
 )
 
-// byInstance reports whether a worker makes a call about itself. The rate limit counts such a call once its body has
-// named the instance, and all others before it reads their bodies.
+// isLimitedPerWorker reports whether a call is rate limited for each worker rather than for each caller. Such a call is
+// counted after its body has named the worker, and all others before their bodies are read.
 func isLimitedPerWorker(call *contract.Call) bool {
 	return call != nil && call.Method != http.MethodGet && slices.Contains(call.Scopes, auth.Worker)
 }
 
-// routesByInstance returns the methods and routes of the calls for which byInstance is true.
+// routesLimitedPerWorker returns the methods and routes of the calls that are rate limited for each worker.
 func routesLimitedPerWorker(calls map[string]*contract.Call) map[string]bool {
 	all := map[string]bool{}
 	for _, call := range calls {
@@ -38,8 +38,8 @@ func (a *API) limitCaller(r *http.Request, route string) error {
 	return nil
 }
 
-// limitRefused counts a worker's invalid call against the caller's rate limit, because it may name no instance to count
-// it against. A conflict, such as a claim that another peer holds, is a normal response and does not count.
+// limitFailedCall counts a worker's invalid call against the caller's rate limit, because it may name no instance to
+// count it against. A conflict, such as a claim that another peer holds, is a normal response and does not count.
 func (a *API) limitFailedCall(r *http.Request, route string, refusal error) error {
 	if !a.limitedPerWorker[r.Method+route] {
 		return refusal

@@ -10,8 +10,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// noteRefusal records why a heartbeat or a shutdown notification was rejected, so that operators can see it. It does so
-// only if the caller may act for that worker.
+// recordInvalidMessage records why a heartbeat or a shutdown notification was rejected, so that operators can see it.
+// It does so only if the caller may act for that worker.
 func (a *API) recordInvalidMessage(ctx context.Context, sender model.PeerKey, message model.MessageKind, err error) {
 	sender.Group = cmp.Or(sender.Group, model.DefaultGroup)
 	refusal, invalid := model.AsMessageError(sender, message, err)

@@ -44,8 +44,8 @@ func (h *handlers) GetRollout(
 	return out, err
 }
 
-// releasedVerdict returns the field "verdict", on which released commands exit. For watched work, it must never be
-// failing, and be complete only when no old worker is left.
+// legacyVerdict returns the value of the field "verdict", from which older releases of the CLI take their exit code.
+// For watched work, it is never "failing", and is "complete" only when no old worker is left.
 func legacyVerdict(r *query.RolloutReport) model.Verdict {
 	if r.Watched && (r.Verdict != model.VerdictComplete || r.OldWorkers > 0) {
 		return model.VerdictProgressing

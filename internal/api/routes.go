@@ -74,7 +74,7 @@ func (r *routes) GetDocsStyle(c echo.Context) error {
 	return r.serveBlob(c, opDocsStyle, "text/css; charset=utf-8", []byte(docsCSS))
 }
 
-// blob responds with static content, after checking the caller's access.
+// serveBlob responds with static content, after checking the caller's access.
 func (r *routes) serveBlob(c echo.Context, operation, kind string, content []byte) error {
 	if err := r.api.authorizeRouted(c, operation, nil); err != nil {
 		return err

@@ -58,7 +58,7 @@ func (a *API) stream(
 type eventStream struct {
 	api    *API
 	filter query.EventQuery
-	// names reports whether an event matches the filter's Subscription.
+	// matchesSubscription reports whether an event matches the filter's Subscription.
 	matchesSubscription func(event []byte) bool
 	request             *http.Request
 	out                 http.ResponseWriter
@@ -127,7 +127,7 @@ func (s *eventStream) wait(ctx context.Context) ([]query.JournalEntry, error) {
 	return s.api.reader.After(ctx, s.pos, s.filter, streamBatch)
 }
 
-// gap tells the client that it has missed events, and returns those that the journal still has.
+// sendGap tells the client that it has missed events, and returns those that the journal still has.
 func (s *eventStream) sendGap() iter.Seq[query.JournalEntry] {
 	fmt.Fprintf(&s.buf, "event: gap\ndata: {\"after\":\"%s\"}\n\n", s.pos)
 	left := s.api.reader.AcrossGap(s.pos)
@@ -135,7 +135,7 @@ func (s *eventStream) sendGap() iter.Seq[query.JournalEntry] {
 	return left
 }
 
-// add appends an event if the client asked for it.
+// add appends an event to the buffer if it matches the client's filter.
 func (s *eventStream) add(e *query.JournalEntry) {
 	s.pos = e.Position
 	if !s.filter.Matches(e.Event.Type, e.Event.Data.Group, e.Event.Data.InstanceID) || !s.matchesSubscription(e.Raw) {
@@ -144,7 +144,7 @@ func (s *eventStream) add(e *query.JournalEntry) {
 	fmt.Fprintf(&s.buf, "id: %s\nevent: %s\ndata: %s\n\n", e.Position, e.Event.Type, e.Raw)
 }
 
-// position appends a message without data, which only updates the client's Last-Event-ID.
+// addPosition appends a message without data, which only updates the client's Last-Event-ID.
 func (s *eventStream) addPosition() {
 	fmt.Fprintf(&s.buf, "id: %s\n\n", s.pos)
 }

@@ -9,7 +9,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/auth"
 )
 
-// streams tracks the open event streams, or the waiting long polls, so that they can be limited, counted and ended.
+// streamTracker tracks the open event streams, or the waiting long polls, so that they can be limited, counted and
+// ended.
 type streamTracker struct {
 	limit int
 	term  func() context.Context
@@ -64,8 +65,8 @@ func (s *streamTracker) join(ctx context.Context, group string) (_ context.Conte
 	}, nil
 }
 
-// makeRoom ends the newest stream of the group that has most, unless that group would then have fewer than the given
-// one. So one group may use the whole limit, but cannot lock out another.
+// makeRoom ends the newest stream of the group that has the most, unless that would leave it with fewer than the given
+// group. So one group may use the whole limit, but cannot lock out another.
 func (s *streamTracker) makeRoom(group string) bool {
 	var newest uint64
 	largest := 0

@@ -15,11 +15,11 @@ import (
 // subject is the group and the worker that a request is about. Without a group, the request is about all groups.
 type subject struct {
 	group, instance string
-	// election is set if the instance is a candidate, which need not be a peer.
+	// election is the election's name if instance is a candidate in it. A candidate need not be a registered worker.
 	election string
 }
 
-// subjectOf reads the fields that a binding names from one of the generated request objects.
+// subjectOf extracts the group and the instance from a generated request object, at the places that the binding names.
 func (a *API) subjectOf(b *contract.Binding, request any) (subject, error) {
 	if b.Record == "" {
 		return subject{
@@ -63,8 +63,8 @@ func (a *API) subjectOfElection(request any) (subject, error) {
 	return subject{group: a.service.ElectionOf(t).Group, instance: t.Identity, election: name}, err
 }
 
-// textField returns "" for an absent value. If the contract names a field that does not exist, it panics, so that the
-// request gets 500 and no access.
+// textField returns a request's string field, or "" if it is absent. It panics if openapi.yaml names a field that does
+// not exist, so that the request gets 500 and no access.
 func textField(request any, source string) string {
 	in, name, _ := strings.Cut(source, ".")
 	part := reflect.ValueOf(request)

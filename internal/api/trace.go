@@ -17,7 +17,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/cluster"
 )
 
-// traced reports whether a request gets a span.
+// shouldTrace reports whether a request gets a span.
 func (a *API) shouldTrace(r *http.Request) bool {
 	return a.opts.Tracer != nil && cluster.ShouldTrace(r) && !isProbe(strings.TrimPrefix(r.URL.Path, a.opts.BasePath))
 }

@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-// maxWarnings keeps a response's header within the buffers of proxies.
+// maxWarnings limits the Warning headers of a response, so that they fit the buffers of proxies.
 const maxWarnings = 5
 
 // addWarning adds a Warning header to a request that was accepted, but may not do what its sender meant. The format is
@@ -36,7 +36,7 @@ func addWarnings(response http.Header, texts []string) {
 
 type typosKey struct{}
 
-// withTypos carries the warnings about a body's keys from its decoder to its handler.
+// withTypos stores the warnings about a body's keys in the request's context, for its handler.
 func withTypos(r *http.Request, typos []string) *http.Request {
 	if typos == nil {
 		return r

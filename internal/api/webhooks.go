@@ -101,8 +101,8 @@ func (h *handlers) mayChangeWebhook(ctx context.Context, webhookID string) bool 
 	return p.Scope.Allows(auth.Admin)
 }
 
-// endpoint converts a webhook for a response. Only a caller who may change the URL sees its user and query, because
-// those often hold keys.
+// webhookResponse converts a webhook for a response. Only a caller who may change the URL sees its user and query,
+// because those often hold keys.
 func (h *handlers) webhookResponse(ctx context.Context, w webhook.Webhook) apigen.Webhook {
 	if h.mayChangeWebhook(ctx, w.ID) {
 		w.URL = w.AdminURL

@@ -8,8 +8,8 @@ import (
 	"github.com/labstack/echo/v4"
 )
 
-// meantPath returns the path for heartbeats or shutdowns that an unknown path was probably meant to be, or "". Clients
-// add a trailing slash, and URL libraries drop or repeat /v1.
+// suggestedPath returns the path for heartbeats or shutdowns that an unknown path was probably meant to be, or "".
+// Clients add a trailing slash, and URL libraries drop or repeat /v1.
 func suggestedPath(unknown string) string {
 	last := strings.TrimSuffix(path.Base(strings.ToLower(unknown)), ".json")
 	switch strings.TrimSuffix(last, "s") {
@@ -33,8 +33,8 @@ func (a *API) noSuchPath(r *http.Request) errorResponse {
 	return out
 }
 
-// missesAPI reports whether a request outside the API's paths was meant for the API, so that it should not get a page
-// of the dashboard.
+// looksLikeAPIRequest reports whether a request outside the API's paths was meant for the API, so that it should not
+// get a page of the dashboard.
 func looksLikeAPIRequest(r *http.Request) bool {
 	if strings.HasPrefix(r.URL.Path, "//") && isAPI(r.URL.Path[1:]) {
 		return true

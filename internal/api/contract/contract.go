@@ -1,5 +1,6 @@
-// Package contract reads openapi.yaml, the only table of calls. Its x-coordsvc keys say which tokens may make a call,
-// whether a standby may repeat it, and whether it needs the leader. CONTRIBUTING.md explains how to add one.
+// Package contract reads openapi.yaml, which is the only list of the API's calls. Its x-coordsvc keys say which tokens
+// may make a call, whether a standby may repeat it, and whether it needs the leader. CONTRIBUTING.md explains how to
+// add one.
 package contract
 
 import (
@@ -17,25 +18,26 @@ import (
 	"github.com/coordsvc/coordsvc/internal/auth"
 )
 
-// Covers says what a token that is limited to some groups or instances must include to make a call.
+// Covers is the rule that decides whether a token that is limited to some groups or instances may make a call.
 type Covers string
 
 const (
-	// All needs a token without groups and instances.
+	// All requires a token that is limited to neither groups nor instances.
 	All Covers = "all"
-	// Group needs the group, and a token without instances.
+	// Group requires a token that includes the group, and is not limited to some instances.
 	Group Covers = "group"
-	// Peers needs the group. The token's instances do not matter.
+	// Peers requires a token that includes the group, even if it is limited to some instances.
 	Peers Covers = "peers"
-	// Instance needs the group and the instance.
+	// Instance requires a token that includes both the group and the instance.
 	Instance Covers = "instance"
-	// Candidate is Instance for an identity in an election: the instance id, optionally with a slash and a suffix.
+	// Candidate is like Instance, for an identity in an election: the instance ID, optionally followed by a slash and a
+	// suffix.
 	Candidate Covers = "candidate"
 	// Nothing accepts every token with the right scope, because the handler of a batch checks each item itself.
 	Nothing Covers = "nothing"
 )
 
-// Binding says where a request names its group and instance.
+// Binding says where a request names its group and instance, so that they can be checked against the caller's token.
 type Binding struct {
 	Covers Covers `yaml:"covers"`
 	// Group and Instance are fields of the request, such as query.group, path.instance_id or body.group.
@@ -43,14 +45,15 @@ type Binding struct {
 	Instance string `yaml:"instance"`
 	// Default is the group of a request that names none. Without it, such a request concerns all groups.
 	Default string `yaml:"default"`
-	// Record is the kind of record that the path names. Group and instance are then that record's.
+	// Record is set if the path has a record's ID, and names the kind of record. The group and instance are then taken
+	// from that record.
 	Record string `yaml:"record"`
 	// Narrows is true if a token that is limited to some groups may omit the group. The handler must then return only
 	// those groups' records.
 	Narrows bool `yaml:"narrows"`
 }
 
-// Call is one operation.
+// Call is one operation in openapi.yaml.
 type Call struct {
 	// Method is in upper case, and Path has its parameters in braces.
 	Method, Path string `yaml:"-"`
@@ -66,13 +69,13 @@ type Call struct {
 	Binding Binding      `yaml:"x-coordsvc-binding"`
 	// Repeatable is true if the call is idempotent, as every read is.
 	Repeatable bool `yaml:"x-coordsvc-repeatable"`
-	// Strict is true if a mistyped key or parameter fails the call. Other calls only warn, because a release has
+	// Strict is true if a mistyped key or parameter fails the call. Other calls only warn, because older releases
 	// accepted such typos.
 	Strict bool `yaml:"x-coordsvc-strict"`
 	// Local is true if each replica serves the path itself, instead of forwarding it to the leader. The path must have
 	// no parameters.
 	Local bool `yaml:"x-coordsvc-local"`
-	// Audit is the call's action in the audit, or "none". Every call but a read has one.
+	// Audit is the call's action name in the audit log, or "none". Every call except a read has one.
 	Audit string `yaml:"x-coordsvc-audit"`
 }
 

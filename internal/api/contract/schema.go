@@ -71,7 +71,7 @@ type components struct {
 	Responses     map[string]*Body      `yaml:"responses"`
 }
 
-// target returns what a reference names, or else the value itself.
+// deref returns what a reference names, or else the value itself.
 func deref[T any](value *T, ref string, among map[string]*T) *T {
 	if found := among[path.Base(ref)]; found != nil {
 		return found
