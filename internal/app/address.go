@@ -56,15 +56,16 @@ func replicaURL(
 	return scheme + "://" + (&net.TCPAddr{IP: *ip, Port: at.Port}).String()
 }
 
-// replicaURLBy is engines.replicaURL for a store that knows only the address from which it is reached.
+// replicaURLFunc returns a function that computes this replica's URL, from the listen address and the local address of
+// the store connection.
 func (o *Options) replicaURLFunc(listen net.Addr, local func() net.IP) func(context.Context) string {
 	return func(context.Context) string {
 		return cmp.Or(bracketed(o.ReplicaURL), o.scheme()+"://"+resolveWildcard(listen, local()))
 	}
 }
 
-// resolveWildcard replaces a wildcard by the address from which this machine reaches the database. If that is loopback,
-// as with a pooler beside the replica, it takes the machine's first other address.
+// resolveWildcard replaces a wildcard listen address by the local address of the database connection. If that is
+// loopback, as with a sidecar pooler, it uses the machine's first other address.
 func resolveWildcard(listen net.Addr, local net.IP) string {
 	at, ok := listen.(*net.TCPAddr)
 	if !ok || !at.IP.IsUnspecified() {

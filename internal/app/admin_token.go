@@ -17,7 +17,8 @@ import (
 
 const (
 	adminTokenKey = "token"
-	// adminTokenTimeout outlasts the start of a mesh's proxy, and ends before the chart's startup probe does.
+	// adminTokenTimeout is longer than a service mesh's proxy needs to start, and shorter than the chart's startup
+	// probe allows.
 	adminTokenTimeout = 40 * time.Second
 )
 
@@ -42,8 +43,8 @@ func adminToken(ctx context.Context, o *Options, log *slog.Logger) (string, erro
 		}))
 }
 
-// storeAdminToken adds a token unless the Secret has one. Of replicas that start together, one wins, and the others
-// get a conflict.
+// storeAdminToken writes a new admin token into the Secret, unless it has one. If replicas start together, one wins and
+// the others get a conflict.
 func storeAdminToken(ctx context.Context, api *kube.Client, secretName string) (string, error) {
 	namespace, name, _ := strings.Cut(secretName, "/")
 	path := "/api/v1/namespaces/" + namespace + "/secrets/" + name

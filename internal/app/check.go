@@ -10,22 +10,23 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// Release is the commit of a released version.
+// Release identifies a released version by its commit.
 type Release = state.Release
 
 // Releases returns the releases, the oldest first.
 func Releases() []Release { return state.Releases() }
 
-// Lack is a feature that the store uses, and that an older release does not have.
+// UnsupportedFeature is a feature that the store uses, and that an older release does not have.
 type UnsupportedFeature struct {
 	state.Feature
 
-	// Records counts the records that use it, and Examples names the first few. Encrypted records are in neither.
+	// Records counts the records that use the feature, and Examples names the first few. Encrypted records are not
+	// inspected.
 	Records  int      `json:"records,omitempty"`
 	Examples []string `json:"examples,omitempty"`
 }
 
-// CheckBackup lists what a release would refuse or lose of a backup's data.
+// CheckBackup returns the features in a backup that an older release would reject or lose.
 func CheckBackup(ctx context.Context, b *ledger.Backup, release state.Release) ([]UnsupportedFeature, error) {
 	return unsupportedIn(ctx, ledger.CopySide{Store: b}, b.Store, release)
 }
@@ -86,7 +87,7 @@ func unsupportedIn(
 	return slices.DeleteFunc(all, func(l UnsupportedFeature) bool { return release.Has(l.Feature) }), nil
 }
 
-// storeFeatures returns the kind of store as a feature, unless every release has it.
+// storeFeatures reports the kind of store itself as an unsupported feature, unless every release supports it.
 func storeFeatures(store string) []UnsupportedFeature {
 	since := storeNamed(store).since
 	if since == "" {
@@ -98,5 +99,5 @@ func storeFeatures(store string) []UnsupportedFeature {
 	}}}
 }
 
-// CheckpointsFeature is the name of the Lack that stops steps.
+// CheckpointsFeature is the name of the checkpoints feature. Steps cannot run on a release that lacks it.
 const CheckpointsFeature = state.CheckpointsFeature

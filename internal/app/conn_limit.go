@@ -18,7 +18,8 @@ import (
 // is "surplus": it may send a health probe, and any other request gets 503. Lifelines are accepted only well below the
 // limit.
 const (
-	// reservedFiles and a sixteenth of the limit are for the store, the bus, webhooks and surplus connections.
+	// reservedFiles plus a sixteenth of the open-file limit are kept free for the store, the bus, webhooks and surplus
+	// connections.
 	reservedFiles = 64
 	maxSurplus    = 16
 	// idleAfter is how long a connection may wait for a request before a new one can replace it.
@@ -28,12 +29,13 @@ const (
 	lifelinesUpTo = 75
 	// surplusBodyWait is how long a surplus connection may take to send its request's body.
 	surplusBodyWait = 100 * time.Millisecond
-	// acceptEvery paces new connections while the memory runs out. A burst of them then waits in the kernel's backlog.
+	// acceptEvery is the delay between accepted connections while memory is nearly exhausted. A burst then waits in the
+	// kernel's backlog.
 	acceptEvery = time.Millisecond
 )
 
-// connectionLimit reads the limit each time, because prlimit can change it. A standby needs a second connection for
-// each request that it forwards.
+// connectionLimit returns how many client connections the open-file limit allows. It reads the limit on each call,
+// because prlimit can change it. A standby gets half, because each forwarded request needs a second connection.
 func connectionLimit(forwards bool) int {
 	var files syscall.Rlimit
 	if err := syscall.Getrlimit(syscall.RLIMIT_NOFILE, &files); err != nil {
@@ -47,14 +49,14 @@ func connectionLimit(forwards bool) int {
 	return max(limit, 1)
 }
 
-// admission applies the limit to one server.
+// connLimiter limits the number of connections of one HTTP server.
 type connLimiter struct {
 	basePath    string
 	limit       func() int
 	outOfMemory func() bool
 	// exempt reports whether a surplus connection may ask for a path. Such requests need no further connection.
 	exempt func(path string) bool
-	// refused is called when a caller, which may be a worker, could not get in.
+	// refused is called when a connection is rejected, because its caller may be a worker.
 	refused func()
 
 	open    connTracker
@@ -63,7 +65,7 @@ type connLimiter struct {
 
 type surplusKey struct{}
 
-// admit makes a server apply the limit, and returns the listener that it must use.
+// limitConnections installs the limiter in a server, and returns the listener that the server must use.
 func limitConnections(server *http.Server, listener net.Listener, a *connLimiter) net.Listener {
 	server.ConnContext = a.accepted
 	server.ConnState = a.changed
@@ -95,7 +97,7 @@ func (a *connLimiter) changed(c net.Conn, state http.ConnState) {
 	a.callers.ConnState(c, state)
 }
 
-// outOfFiles handles a connection that could not be accepted, as after the limit was lowered.
+// outOfFiles is called when Accept fails for lack of file descriptors, for example after the limit was lowered.
 func (a *connLimiter) outOfFiles() {
 	a.refused()
 	a.open.closeIdle(a.limit(), idleAfter)
@@ -116,6 +118,7 @@ func (a *connLimiter) refuseSurplus(next http.Handler) http.Handler {
 			next.ServeHTTP(w, r)
 			return
 		}
+		// A rejected lifeline does not count, because its worker's heartbeats still arrive.
 		if !strings.HasSuffix(r.URL.Path, cluster.LifelinePath) {
 			a.refused()
 		}

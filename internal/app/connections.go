@@ -11,22 +11,22 @@ import (
 	"github.com/tidwall/btree"
 )
 
-// connections knows which of a server's connections has waited longest for a request. A request takes no lock: it only
-// notes the time, and the order is corrected when it is needed. The zero value is ready for use.
+// connTracker tracks a server's connections, to find the one that has been idle longest. A request only records its
+// time, without a lock, and the order is corrected when it is needed. The zero value is ready for use.
 type connTracker struct {
 	// byConn maps a net.Conn to its *connection.
 	byConn sync.Map
 
 	mu    sync.Mutex
 	count int
-	// queue has every waiting connection, under the time that it had when it was queued. It may have active ones.
+	// queue has every idle connection, ordered by the time at which it was queued. Some may have become active since.
 	queue btree.Map[int64, *connection]
 }
 
 type connection struct {
 	net.Conn
 
-	// waitingSince is a reading of uptime, or 0 while it handles a request.
+	// waitingSince is the uptime at which the connection became idle, or 0 while it handles a request.
 	waitingSince atomic.Int64
 	// key is its key in the queue, or 0. It is written under the lock.
 	key atomic.Int64
@@ -36,7 +36,7 @@ var processStart = time.Now() //nolint:gochecknoglobals // the zero of a monoton
 
 func uptime() int64 { return int64(time.Since(processStart)) + 1 }
 
-// add returns how many connections are open with the new one.
+// add registers a new connection, and returns the number of open ones.
 func (s *connTracker) add(conn net.Conn) (open int) {
 	c := &connection{Conn: conn}
 	c.waitingSince.Store(uptime())
@@ -54,7 +54,7 @@ func (s *connTracker) len() int {
 	return s.count
 }
 
-// changed is the server's ConnState.
+// changed records a connection's new state. It is called from http.Server.ConnState.
 func (s *connTracker) changed(conn net.Conn, state http.ConnState) {
 	value, _ := s.byConn.Load(conn)
 	c, open := value.(*connection)
@@ -82,7 +82,8 @@ func (s *connTracker) changed(conn net.Conn, state http.ConnState) {
 	}
 }
 
-// closeWaiting closes connections that have waited at least so long, the oldest first, until fewer than limit are open.
+// closeIdle closes the connections that have been idle for at least the given time, oldest first, until fewer than
+// limit are open.
 func (s *connTracker) closeIdle(limit int, least time.Duration) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

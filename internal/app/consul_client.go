@@ -31,7 +31,7 @@ func newConsulTransport(local *localAddress) *http.Transport {
 	}
 }
 
-// newConsulClient also returns the configuration, which the library completes from the environment.
+// newConsulClient returns a Consul client and its configuration, which the library completes from the environment.
 func newConsulClient(o *Options, transport *http.Transport) (*api.Client, *api.Config, error) {
 	config := &api.Config{
 		Address: bracketed(o.Consul.Addr), Transport: transport,
@@ -61,7 +61,8 @@ func newConsulClient(o *Options, transport *http.Transport) (*api.Client, *api.C
 	return client, config, token.read()
 }
 
-// consulTLS completes the settings from the environment, as the library would. It leaves the CA file to certs.
+// consulTLS builds the TLS configuration from the settings and Consul's environment variables. The CA file is returned
+// separately, so that it can be reloaded.
 func consulTLS(own api.TLSConfig) (*tls.Config, *certs.Authorities, error) {
 	all := api.DefaultConfig().TLSConfig
 	all.CertFile = cmp.Or(own.CertFile, all.CertFile)
@@ -78,7 +79,8 @@ func consulTLS(own api.TLSConfig) (*tls.Config, *certs.Authorities, error) {
 	return config, roots, err
 }
 
-// consulToken sends the token of a file. It reads the file again each second, because tokens expire and are rotated.
+// tokenFileTransport is an http.RoundTripper that adds the Consul token from a file. It rereads the file each second,
+// because tokens expire and are rotated.
 type tokenFileTransport struct {
 	file   string
 	next   http.RoundTripper

@@ -24,12 +24,12 @@ import (
 	"github.com/coordsvc/coordsvc/internal/transport/endpoint"
 )
 
-// Copying has the options of CopyStore. From and To name stores, such as StoreEmbedded.
+// CopyOptions has the options of CopyStore. From and To name stores, such as StoreEmbedded.
 type CopyOptions struct {
 	From, To string
 	// ToCluster is the target's cluster name. If it is "", the source's is used.
 	ToCluster string
-	// ToURLFile holds the target's URL, if the source needs Options.Store.
+	// ToURLFile is a file with the target's URL. It is needed if Options.Store describes the source.
 	ToURLFile string
 	// ToTLS has the target's TLS files. The default is Options.Store.TLS, unless those belong to the source.
 	ToTLS endpoint.TLSFiles
@@ -86,10 +86,10 @@ func (c CopyOptions) sides(o Options) (from, to Options) {
 	return from, to
 }
 
-// Origin names the service with these options.
+// Origin returns the cluster and store names that a backup of this service records.
 func (o *Options) Origin() ledger.Origin { return ledger.Origin{Cluster: o.Cluster, Store: o.store()} }
 
-// Restoring has the options of RestoreStore.
+// RestoreOptions has the options of RestoreStore.
 type RestoreOptions struct {
 	// Replace allows a target that holds data.
 	Replace bool
@@ -123,7 +123,8 @@ func RestoreStore(
 	return skipped, err
 }
 
-// auditOfStore names the account and the machine of this process, because a command on the store has no token.
+// storeCommandAudit returns the audit record for a `coordsvc store` command. It names the OS account and the host,
+// because such a command has no token.
 func storeCommandAudit(action, store string, before, after map[string]any) *state.AuditRecord {
 	origin := auth.ThisProcess()
 	change := model.Change{Kind: "store", Name: store}
@@ -181,7 +182,8 @@ func (c CopyOptions) check(from, to *Options) error {
 	return v.result()
 }
 
-// validateTarget names the target's own flags, where they have replaced settings.
+// validateTarget validates the target's options. Its errors name the --to-* flags rather than the settings that those
+// replace.
 func (c CopyOptions) validateTarget(to *Options) error {
 	own := map[string]string{
 		"store-url-file": c.ToURLFile,
@@ -198,7 +200,7 @@ func (c CopyOptions) validateTarget(to *Options) error {
 	return err
 }
 
-// leased is a store whose followers time the leader's lease.
+// leaseReporter is a store that can tell how long a stopped leader's lease lasts.
 type leaseReporter interface {
 	HoldersLease(ctx context.Context) time.Duration
 }
@@ -228,6 +230,7 @@ func holdElection(ctx context.Context, o *Options) (_ ledger.CopySide, release f
 	electing.Go(func() { _ = e.elector.Run(ctx) }) // Run fails only if a health check is configured
 	release = func() { cancel(); electing.Wait(); _ = e.closeStore() }
 	wait := holdElectionTimeout
+	// Such a lease expires only while a replica observes it, so wait for its whole length.
 	if store, is := e.ledger.(leaseReporter); is {
 		wait += store.HoldersLease(ctx)
 	}

@@ -32,21 +32,21 @@ type engines struct {
 	// tracer is nil while tracing is off.
 	tracer trace.Tracer
 
-	// keys is nil while a store is copied, which decrypts nothing.
+	// keys returns the encryption keys. It is nil during a store copy, which decrypts nothing.
 	keys func() seal.Keys
-	// admitSender is nil unless a message on the bus must have a sender that may act for its worker.
+	// admitSender authorises the senders of bus messages. It is nil if senders are not checked.
 	admitSender bus.Admit
 	// storeKind names the store.
 	storeKind string
 	// replicaURL returns where the other replicas reach this one. It is nil for the embedded store.
 	replicaURL func(context.Context) string
-	// takeEpoch begins a term on the ledger. It must be set before the elector runs.
+	// takeEpoch loads the ledger when this replica is elected. It must be set before the elector runs.
 	takeEpoch ports.EpochSource
 	// closeStore is called last, and may be nil.
 	closeStore func() error
 }
 
-// open chooses the adapters by the settings.
+// open opens the store, the elector and the bus that the settings select.
 func (e *engines) open(ctx context.Context, o *Options, listen net.Addr, log *slog.Logger) error {
 	if err := e.openStore(ctx, o, listen, log); err != nil {
 		return err
@@ -64,7 +64,7 @@ func (e *engines) open(ctx context.Context, o *Options, listen net.Addr, log *sl
 	return nil
 }
 
-// epoch is the electors' EpochSource. The coordinator is built after them.
+// epoch calls takeEpoch. The indirection is needed because the coordinator is built after the elector.
 func (e *engines) epoch(ctx context.Context, session string) (uint64, error) {
 	return e.takeEpoch(ctx, session)
 }

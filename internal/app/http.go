@@ -95,7 +95,7 @@ func within(addr netip.Addr, prefixes []netip.Prefix) bool {
 	return false
 }
 
-// forwarded returns the request as the client sent it to the first trusted proxy.
+// clientRequest returns the request as the client sent it to the first trusted proxy.
 func clientRequest(r *http.Request, trusted []netip.Prefix) *http.Request {
 	out := r.Clone(r.Context())
 	hops := strings.Split(strings.Join(r.Header.Values("X-Forwarded-For"), ","), ",")

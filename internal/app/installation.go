@@ -19,7 +19,8 @@ func installationOnKubernetes(o *Options) string {
 		return ""
 	}
 	name := parts[2] + "/" + parts[1]
-	// Staging and production often have the same names, in two clusters of Kubernetes.
+	// Add the ServiceAccount's UID, because staging and production often use the same names in different Kubernetes
+	// clusters.
 	if uid := o.Kubernetes.accountUID(); uid != "" {
 		return fmt.Sprintf("%s/%.8s", name, uid)
 	}

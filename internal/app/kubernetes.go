@@ -35,7 +35,7 @@ func (o *KubernetesOptions) open() (*kube.Client, error) {
 	return kube.Open(bracketed(o.URL), o.AccountDir, kube.SilenceLimit)
 }
 
-// get reads one path over a connection of its own.
+// get makes one GET request to the API server with a temporary client.
 func (o *KubernetesOptions) get(ctx context.Context, path string, into any) error {
 	api, err := o.open()
 	if err != nil {

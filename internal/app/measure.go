@@ -49,7 +49,7 @@ func (p *parts) metricsHandler() http.Handler {
 	})
 }
 
-// stateOf returns the values of the gauges for a team's groups.
+// gaugesFor returns the values of the gauges for a team's groups.
 func (p *parts) gaugesFor(team model.Team) telemetry.State {
 	reader := p.coordinator.Reader()
 	s := telemetry.State{Summary: reader.SummaryOf(team)}
@@ -64,7 +64,7 @@ func (p *parts) gaugesFor(team model.Team) telemetry.State {
 	return s
 }
 
-// state returns the values of the gauges. It also counts what the streams and the bus have dropped since the last
+// gauges returns the values of the gauges. It also counts what the streams and the bus have dropped since the last
 // scrape.
 func (p *parts) gauges() telemetry.State {
 	s := p.gaugesFor(model.Team{})

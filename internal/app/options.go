@@ -36,7 +36,7 @@ type Options struct {
 	// ReadOnly hides and rejects the dashboard's actions. It does not affect the API.
 	ReadOnly bool
 
-	// Installation is the same for replicas that are meant to form one cluster; "" for the default.
+	// Installation is an ID that must be the same on all replicas of one cluster. "" selects the default.
 	Installation string
 
 	// AdvertiseURL is where people reach this replica. The default is the address that it listens on.
@@ -65,7 +65,7 @@ type Options struct {
 	// DisconnectTimeout is how long a worker has to reconnect after its long-polling heartbeat broke. 0 turns that
 	// check off.
 	DisconnectTimeout time.Duration
-	// LifelineTimeout is the same after its lifeline has closed.
+	// LifelineTimeout is how long a worker has to reconnect after its lifeline connection has closed.
 	LifelineTimeout time.Duration
 	PeerRetention   time.Duration
 	MaxDrain        time.Duration
@@ -100,7 +100,8 @@ type Options struct {
 	Warnings []string
 	// InContainer is true if the process has the id 1, so that its loopback address is probably not the host's.
 	InContainer bool
-	// OwnsProcess lets the service pace the garbage collector. It needs Getenv.
+	// OwnsProcess is true if the service is the process's only job, and so may tune the garbage collector. It requires
+	// Getenv.
 	OwnsProcess bool
 	// Getenv reads the variables of OpenTelemetry and the Go runtime. If it is nil, none is set.
 	Getenv func(string) string
@@ -116,13 +117,13 @@ type Options struct {
 	OnDashboard func(url string)
 }
 
-// BusOptions are for the message bus. See bus.Options.
+// BusOptions configures the message bus. See bus.Options.
 type BusOptions struct {
 	// URL chooses the broker by its scheme; "" for none.
 	URL string
-	// URLFile holds the URL instead. Its credentials may be replaced.
+	// URLFile is a file that holds the URL. It is reread, so that credentials can be rotated.
 	URLFile string
-	// Password is for a URL that has none.
+	// Password is used if the URL has no password.
 	Password string
 	Prefix   string
 	Bindings []bus.Binding
@@ -131,7 +132,7 @@ type BusOptions struct {
 	TLS               endpoint.TLSFiles
 }
 
-// ConsulOptions are for store and elector on Consul.
+// ConsulOptions configures Consul as the store and elector.
 type ConsulOptions struct {
 	// Addr is the agent's host:port or URL; "" for the embedded store and elector.
 	Addr string
@@ -143,16 +144,16 @@ type ConsulOptions struct {
 	CheckListen, CheckAddress                         string
 }
 
-// PostgresOptions are for store and elector on PostgreSQL.
+// PostgresOptions configures PostgreSQL as the store and elector.
 type PostgresOptions struct {
-	// URL or URLFile names the database; neither for another store.
+	// URL is the database's URL, and URLFile a file that holds it. Both are empty if another store is used.
 	URL, URLFile string
 	Schema       string
 	// Lease is how long followers wait for a renewal before one of them takes over.
 	Lease time.Duration
 }
 
-// KubernetesOptions are for store and elector on the API server, and for ServiceAccount tokens.
+// KubernetesOptions configures Kubernetes as the store and elector, and the checking of ServiceAccount tokens.
 type KubernetesOptions struct {
 	// Namespace has the store's Secrets and Lease; "" for another store.
 	Namespace string
@@ -160,13 +161,13 @@ type KubernetesOptions struct {
 	Lease time.Duration
 	// URL is the API server's. AccountDir has this replica's own token and the server's CA.
 	URL, AccountDir string
-	// Audience is what the workers' tokens must name.
+	// Audience is the audience that the workers' ServiceAccount tokens must have.
 	Audience string
 	// AdminSecret is NAMESPACE/NAME of the Secret in which the replicas keep an admin's token; "" for none.
 	AdminSecret string
 }
 
-// Build tells which build this is.
+// Build describes the running binary's version.
 type Build struct {
 	Version   string
 	Revision  string
@@ -185,7 +186,7 @@ type GroupOptions struct {
 	AutoAssignAfter time.Duration
 	// StuckAfter is nil for the service's value. With 0, no peer counts as stuck.
 	StuckAfter *time.Duration
-	// DisconnectTimeout is nil for the service's own, 0 for off.
+	// DisconnectTimeout overrides the service's disconnect timeout, unless it is nil. 0 turns the check off.
 	DisconnectTimeout *time.Duration
 	// Quotas are the group's limits, each above 0.
 	Quotas map[model.Resource]int
@@ -233,7 +234,7 @@ type WebhookOptions struct {
 	QueueLimit    int
 	AllowNetworks []netip.Prefix
 	DenyNetworks  []netip.Prefix
-	// Proxy, if set, gets all requests. The environment's proxy settings are never used.
+	// Proxy is the HTTP proxy for all webhook requests, or nil. The environment's proxy settings are never used.
 	Proxy   *url.URL
 	NoProxy webhook.NoProxyList
 }

@@ -57,11 +57,12 @@ type access struct {
 	// tokens and gate are nil without authentication.
 	tokens *issuers.Source
 	gate   *auth.Gate
-	// publicURL is --dashboard-url without its default.
+	// publicURL is the value of --dashboard-url, or "" if it was not given.
 	publicURL string
 }
 
-// Parsing openapi.yaml is most of a start's work, and worker-check starts a service for each story.
+// readContract parses openapi.yaml once per process, because that is slow, and worker-check starts a service for each
+// of its scenarios.
 //
 //nolint:gochecknoglobals // it never changes
 var readContract = sync.OnceValues(func() (*contract.Contract, error) { return contract.Read(coordsvc.OpenAPI) })
@@ -230,7 +231,8 @@ func (p *parts) buildCoordinator() {
 	p.webhooks = webhook.New(p.coordinator, p.webhookOptions())
 }
 
-// operator returns the caller's name for an event. It is "" for a worker, whose events name it already.
+// operator returns the caller's name, to be recorded in events. It returns "" for a worker, whose events already name
+// it.
 func operator(ctx context.Context) string {
 	if p := auth.From(ctx); p.Scope != auth.Worker {
 		return p.Name
@@ -366,8 +368,8 @@ func (p *parts) buildHTTP() error {
 	return nil
 }
 
-// readOnly reports whether the dashboard hides its actions. The replica that got the request may forbid them, or be
-// unable to carry them out.
+// readOnly reports whether the dashboard hides its actions, either because of --read-only or because there is no leader
+// to carry them out.
 func (p *parts) readOnly(ctx context.Context) bool {
 	return p.options.ReadOnly || cluster.ReadOnly(ctx) || !p.replica.AsOf().IsZero()
 }

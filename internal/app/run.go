@@ -86,14 +86,15 @@ func newLogger(o *Options) (*slog.Logger, error) {
 // firstTermLimit is how long the start waits for a leader.
 const firstTermLimit = time.Second
 
-// running is a service that has started. Each component has its own context, because they stop one after another.
+// runningService is a service that has started. Each component has its own context, because they stop one after
+// another.
 type runningService struct {
 	*parts
 
 	listener net.Listener
 	server   *http.Server
 
-	// nil until started
+	// Each task is nil until it is started.
 	coordinating, delivering, electing, tracking, admitting, rekeying *task
 	// failed receives the first error of a part that was not asked to stop.
 	failed chan error
@@ -194,7 +195,8 @@ func (r *runningService) start(ctx context.Context) error {
 	return nil
 }
 
-// consume connects to the bus for one term, because only the leader uses it.
+// startBus connects to the bus for one term as leader, and returns the function that disconnects. Standbys do not use
+// the bus.
 func (r *runningService) startBus(ctx context.Context) (stop func()) {
 	var consuming *task
 	if r.broker != nil {
@@ -244,7 +246,7 @@ func (r *runningService) announce() {
 	}
 }
 
-// reachable returns an address that a client can connect to, so it replaces a wildcard.
+// dialableAddress returns an address that a client can connect to, so it replaces a wildcard.
 func dialableAddress(a net.Addr) string {
 	host, port, err := net.SplitHostPort(a.String())
 	if err != nil {

@@ -16,7 +16,7 @@ func readSecret(file string) (string, error) {
 	return secret, err
 }
 
-// readRepeatable refuses a pipe, whose second reading would find nothing or block.
+// readRereadableSecret is like readSecret, but rejects a pipe, because the file is read again later.
 func readRereadableSecret(file string) (string, error) {
 	if info, err := os.Stat(file); err == nil && info.Mode().Type() == os.ModeNamedPipe {
 		return "", errors.New(file + " is a pipe, but each new connection reads it again; use a regular file")
@@ -24,7 +24,7 @@ func readRereadableSecret(file string) (string, error) {
 	return readSecret(file)
 }
 
-// repeatable validates a file that is reread for each new connection, and so must not be a pipe.
+// rereadable validates a file that is reread for each new connection, and so must not be a pipe.
 func (v *validator) rereadable(setting, file string) {
 	if file == "" {
 		return

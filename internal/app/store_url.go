@@ -15,12 +15,12 @@ import (
 	"github.com/coordsvc/coordsvc/internal/transport/endpoint"
 )
 
-// StoreOptions are for a store and elector that a URL chooses.
+// StoreOptions configures a store and elector that is selected by a URL.
 type StoreOptions struct {
-	// URLFile holds the URL instead. Its credentials may be replaced.
+	// URL is a file that holds the URL. It is reread, so that credentials can be rotated.
 	URL, URLFile string
 	TLS          endpoint.TLSFiles
-	// Lease is how long a silent leader keeps its place. PostgreSQL has a setting of its own.
+	// Lease is how long an unresponsive leader keeps its lock. PostgreSQL has a setting of its own.
 	Lease time.Duration
 }
 
@@ -33,7 +33,7 @@ func (o *StoreOptions) url() (string, error) {
 	return readRereadableSecret(o.URLFile)
 }
 
-// postgresURL adds the files for TLS as libpq's parameters.
+// postgresURL returns the URL with the TLS files added as libpq parameters.
 func (o *StoreOptions) postgresURL() (string, error) {
 	text, err := o.url()
 	add := func(name, value string) {

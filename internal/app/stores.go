@@ -15,7 +15,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// The stores.
+// The names of the supported stores.
 const (
 	StoreEmbedded   = "embedded"
 	StorePostgres   = "postgres"
@@ -28,18 +28,19 @@ const (
 	storeUnknown = "unknown"
 )
 
-// storeSchemes lists the usual schemes for people. The table also has their other spellings.
+// storeSchemes lists the usual URL schemes, for error messages. storeKinds also has their alternative spellings.
 const storeSchemes = "postgres://, etcd://, zk:// or redis://, or with etcds://, zks:// or rediss:// for TLS"
 
-// storeKind is one row of the table of stores.
+// storeKind describes one supported store, and how to open it.
 type storeKind struct {
 	name string
 	// schemes are patterns for the scheme of --store-url.
 	schemes string
-	// settings returns the store's own settings, which choose it without that URL. needs names them.
+	// settings returns the store-specific settings that select the store without --store-url. needs names them for
+	// error messages.
 	settings func(*Options) []*string
 	needs    string
-	// lease names the settings that let a leader outlast a slow store.
+	// lease names the settings to raise if the store is too slow for the leader's lease.
 	lease string
 	// since is the first release that has the store, or "" if all have it.
 	since state.Release
@@ -75,7 +76,7 @@ func storeKinds() []storeKind {
 	}
 }
 
-// StoreNames lists the stores for people.
+// StoreNames returns the stores' names as a phrase, for help and error messages.
 func StoreNames() string {
 	all := storeKinds()
 	names := make([]string, len(all))
@@ -86,7 +87,7 @@ func StoreNames() string {
 	return strings.Join(names[:last], ", ") + " or " + names[last]
 }
 
-// findStore returns the first row that matches, or the zero value.
+// findStore returns the first storeKind that matches, or the zero value.
 func findStore(matches func(storeKind) bool) storeKind {
 	all := storeKinds()
 	if i := slices.IndexFunc(all, matches); i >= 0 {
@@ -119,7 +120,7 @@ func (o *Options) store() string {
 	return cmp.Or(found.name, StoreEmbedded)
 }
 
-// only drops the settings that would choose another store.
+// withOnlyStore returns a copy of the options without the settings that would select another store.
 func (o *Options) withOnlyStore(store string) Options {
 	kept := *o
 	kept.Consul.CheckListen = ""

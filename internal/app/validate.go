@@ -18,7 +18,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/telemetry"
 )
 
-// Fault is one invalid setting.
+// SettingError is one invalid setting.
 type SettingError struct {
 	// Setting is the flag's name without its dashes, or groups.NAME.KEY for a group's setting.
 	Setting string
@@ -169,7 +169,7 @@ func (v *validator) names(o *Options) {
 	}
 }
 
-// validName is the rule for ids, groups and subscriptions.
+// validName reports whether s is valid as an ID, a group name or a subscription name.
 func validName(s string) bool {
 	return s != "" && len(s) <= 255 && utf8.ValidString(s) && !strings.ContainsFunc(s, unicode.IsControl)
 }
@@ -282,8 +282,8 @@ func (v *validator) groups(o *Options) {
 	}
 }
 
-// disconnectTimeout validates that setting, where 0 means off. It cannot be below a second, because connections that
-// break within one are judged together.
+// disconnectTimeout validates a disconnect timeout, where 0 means off. The minimum is a second, because connections
+// that break within one second are evaluated together.
 func (v *validator) disconnectTimeout(name string, d time.Duration) {
 	if d != 0 {
 		v.between(name, d, time.Second, time.Minute)

@@ -13,12 +13,14 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model"
 )
 
-// These are percentages of the limit. What lies above the last is for the kernel, which charges sockets to the cgroup.
+// These thresholds are percentages of the memory limit. The rest above the highest is left for the kernel, which
+// charges socket buffers to the cgroup.
 const (
-	// workersUpTo leaves room for what known workers do: shutdowns, moves and their history.
+	// workersUpTo is the threshold above which new workers are rejected. It leaves room for the shutdowns, moves and
+	// history of known workers.
 	workersUpTo     = 60
 	connectionsUpTo = 75
-	// reserveUpTo is for the new workers of small groups.
+	// reserveUpTo is the higher threshold that applies to new workers of small groups.
 	reserveUpTo = 80
 	garbageUpTo = 85
 )
@@ -27,12 +29,12 @@ const (
 type Options struct {
 	// Limit is in bytes. 0 selects the platform's limit, if there is one.
 	Limit int64
-	// Getenv reads GOGC and GOMEMLIMIT. Each that is set stays in force. It also finds the ECS agent.
+	// Getenv reads the environment. The package does not override GOGC or GOMEMLIMIT if they are set there.
 	Getenv func(string) string
 	Logger *slog.Logger
 }
 
-// Budget compares what the process needs with its limit. It is safe for concurrent use.
+// Budget compares the process's memory use with its limit. It is safe for concurrent use.
 type Budget struct {
 	opts    Options
 	sources []*limitSource
@@ -41,7 +43,7 @@ type Budget struct {
 	needed func() int64
 }
 
-// New reads the limit.
+// New returns a Budget, after reading the memory limit.
 func New(ctx context.Context, o Options) *Budget {
 	if o.Getenv == nil {
 		o.Getenv = func(string) string { return "" }
@@ -82,7 +84,7 @@ func (b *Budget) exceeds(percent int64) bool {
 	return b.limit.Load() > 0 && b.needed() > b.share(percent)
 }
 
-// Use returns how full the memory is for new workers and subscriptions.
+// Use returns the memory use, as a share of what is available for new workers and subscriptions.
 func (b *Budget) Use() model.MemoryUse {
 	use := model.MemoryUse{Limit: b.limit.Load()}
 	if use.Limit > 0 {
@@ -94,7 +96,8 @@ func (b *Budget) Use() model.MemoryUse {
 // Exhausted reports whether the memory is about to run out.
 func (b *Budget) Exhausted() bool { return b.exceeds(connectionsUpTo) }
 
-// Run paces the garbage collector of the whole process until ctx ends. It follows the limit of a resized container.
+// Run tunes the garbage collector of the whole process until ctx ends. It rereads the limit, so that it adapts when a
+// container is resized.
 func (b *Budget) Run(ctx context.Context) {
 	const limitEvery = 5 * time.Second
 	limits := time.Tick(limitEvery)

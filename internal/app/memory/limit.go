@@ -18,13 +18,14 @@ import (
 	"github.com/KimMachineGun/automemlimit/memlimit"
 )
 
-// source is one place that may name a limit. The smallest limit counts.
+// limitSource is one place from which a memory limit can be read. The smallest limit applies.
 type limitSource struct {
 	name string
 	// read returns bytes, or 0 for no limit.
 	read func(context.Context) (int64, error)
 
-	// last is the last value, which stays in force after a failed read. failing is true until the next successful one.
+	// last is the last value that was read, which stays in use after a failed read. failing is true until the next
+	// successful one.
 	last    int64
 	failing bool
 }
@@ -42,7 +43,7 @@ func sources(o Options) []*limitSource {
 	}
 }
 
-// cgroupMax includes the parents that the process can see.
+// cgroupMax returns the memory limit of the process's cgroup and its visible parents.
 func cgroupMax(context.Context) (int64, error) {
 	found, err := memlimit.FromCgroup()
 	if errors.Is(err, memlimit.ErrNoLimit) || errors.Is(err, memlimit.ErrNoCgroup) ||
@@ -72,7 +73,7 @@ func cgroupHigh(root fs.FS) (least int64, err error) {
 	}
 }
 
-// isBelow compares two limits, of which 0 is none.
+// isBelow reports whether limit a is lower than limit b, where 0 means unlimited.
 func isBelow(a, b int64) bool { return a > 0 && (b == 0 || a < b) }
 
 func readIfPresent(root fs.FS, name string) (string, error) {
@@ -83,9 +84,10 @@ func readIfPresent(root fs.FS, name string) (string, error) {
 	return strings.TrimSpace(string(text)), err
 }
 
-// ecsTask asks the ECS agent, because cgroup v2 hides the task's limit from its containers.
+// ecsTask reads an ECS task's memory limit from the ECS agent, because cgroup v2 hides that limit from the task's
+// containers.
 type ecsTask struct {
-	// url is "" outside ECS, and after an answer: a task is never resized.
+	// url is the agent's address. It is "" outside ECS, and after the first response, because a task is never resized.
 	url   string
 	bytes int64
 }

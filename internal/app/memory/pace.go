@@ -47,8 +47,8 @@ const (
 	minGrowth, maxGrowth = 64 << 20, 256 << 20
 )
 
-// pacer chooses by how much the heap may grow between two collections. Go's default doubles it. For a large fleet at
-// rest, that wastes hundreds of megabytes. For a small and busy one, a few more save most of the collector's time.
+// pacer chooses by how much the heap may grow between two collections. Go's default of 100% wastes hundreds of
+// megabytes on a large idle fleet, while on a small busy one, a few more megabytes save most of the collector's time.
 type pacer struct {
 	allocated int64
 	// rate is the moving average of the bytes that are allocated between two runs of the pacer.
@@ -58,8 +58,8 @@ type pacer struct {
 	grown bool
 }
 
-// next returns a value for GOGC, and whether a burst of work has just ended. The threshold is the need at which workers
-// are refused, or 0.
+// next returns a value for GOGC, and whether a burst of work has just ended. threshold is the memory use at which new
+// workers are rejected, or 0.
 func (p *pacer) next(u usage, threshold int64) (percent int, burstEnded bool) {
 	p.rate += (u.allocated - p.allocated - p.rate) / smoothing
 	p.allocated = u.allocated
@@ -68,6 +68,7 @@ func (p *pacer) next(u usage, threshold int64) (percent int, burstEnded bool) {
 	atRest := growth < limit/2
 	burstEnded = p.grown && atRest
 	p.grown = u.live > minGrowth && (growth == limit || p.grown && !atRest)
+	// Live memory is measured only by a collection, so one must run soon after the threshold is crossed.
 	if threshold > 0 {
 		growth = min(growth, max(threshold-u.needed(), threshold/10))
 	}
