@@ -6,7 +6,7 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// Account admits the pods that run as one Kubernetes ServiceAccount. Its Name is NAMESPACE/ACCOUNT.
+// Account grants rights to the pods that run as one Kubernetes ServiceAccount. Its Name is NAMESPACE/ACCOUNT.
 type Account struct {
 	Principal
 
@@ -17,18 +17,18 @@ type Account struct {
 // AccountName is the name of a ServiceAccount's principal.
 func AccountName(namespace, account string) string { return namespace + "/" + account }
 
-// Account looks one up by its name.
+// Account returns the ServiceAccount entry with the given name.
 func (t *Tokens) Account(name string) (Account, bool) {
 	a, known := t.byAccount[name]
 	return a, known
 }
 
-// HasAccounts reports whether the version in force names any.
+// HasAccounts reports whether the current token file lists any ServiceAccounts.
 func (f *File) HasAccounts() bool { return len(f.current.Load().tokens.accounts) > 0 }
 
 var objectName = regexp.MustCompile(`^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$`)
 
-// account reads one entry of the list service_accounts.
+// readAccount reads one entry of the list service_accounts.
 func (d *decoder) readAccount(node *yaml.Node) (a Account, key string) {
 	var namespace, name string
 	fields := map[string]*yaml.Node{}

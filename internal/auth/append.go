@@ -16,12 +16,12 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// header begins a new file.
+// fileHeader is the beginning of a new token file.
 const fileHeader = "# Who may call coordsvc. `coordsvc token new` adds to it; removing an entry revokes its token, within a second\n" +
 	"# and without a restart. The file holds only each token's SHA-256. Keep the file for the service alone (mode 0600).\n" +
 	addUpKey + ": true # a caller has the rights of each identity that it matches\n"
 
-// While another process adds a token, Append retries this often and with this pause, for ten seconds in all.
+// Append waits for another writer of the file for up to lockAttempts times lockRetryDelay, which is ten seconds.
 const (
 	lockAttempts   = 1000
 	lockRetryDelay = 10 * time.Millisecond
@@ -58,7 +58,7 @@ func fieldErrorsToError(flaws []fieldError) error {
 	return &InvalidError{strings.Join(details, "; ")}
 }
 
-// appended is the content with one entry more behind its last one.
+// withEntry returns the file's content with the entry added after the last token.
 func withEntry(path string, old []byte, added entry) ([]byte, error) {
 	doc, faults := decode(old)
 	if len(faults) == 0 {
@@ -97,7 +97,8 @@ func withEntry(path string, old []byte, added entry) ([]byte, error) {
 	return content, nil
 }
 
-// cutBefore cuts a copy of the content before a top-level key and the comments above it. Without a key, rest is empty.
+// cutBefore splits a copy of the content before a top-level key and the comments above it. If key is nil, rest is
+// empty.
 func cutBefore(content []byte, key *yaml.Node) (before, rest []byte) {
 	lines := slices.Collect(bytes.Lines(content))
 	n := len(lines)
@@ -120,7 +121,7 @@ func (e entry) same(other entry) bool {
 		e.CreatedAt.Equal(other.CreatedAt)
 }
 
-// yaml is the entry as a list of one.
+// yaml encodes the entry as an item of a YAML list.
 func (e entry) yaml() (string, error) {
 	id := yaml.Node{LineComment: e.Origin.comment()}
 	id.SetString(e.id)
@@ -152,7 +153,8 @@ func unquoted(text string) yaml.Node {
 	return yaml.Node{Kind: yaml.ScalarNode, Value: text}
 }
 
-// replace rewrites a file from its old content, atomically and durably. Concurrent callers take turns.
+// rewriteFile replaces a file's content with the result of change, atomically and durably. Concurrent callers are
+// serialised.
 func rewriteFile(path string, change func(old []byte) ([]byte, error)) (err error) {
 	// If the path is a symbolic link, keep it, and replace its target.
 	target, err := filepath.EvalSymlinks(path)
@@ -182,7 +184,8 @@ func rewriteFile(path string, change func(old []byte) ([]byte, error)) (err erro
 	return syncDirectory(filepath.Dir(target))
 }
 
-// fill writes the changed content into the temporary file, with the owner and the mode of the old one, and closes it.
+// writeTemporary writes the changed content into the temporary file, with the owner and the mode of the old one, and
+// closes it.
 func writeTemporary(temporary *os.File, target string, change func(old []byte) ([]byte, error)) (err error) {
 	defer func() { err = errors.Join(err, temporary.Close()) }()
 	old, info, err := readFile(target)
@@ -208,7 +211,7 @@ func writeTemporary(temporary *os.File, target string, change func(old []byte) (
 	return nil
 }
 
-// create makes a file that was not there, and waits for one that is to go.
+// createExclusive creates a file. If it already exists, createExclusive waits for it to be removed.
 func createExclusive(path string) (*os.File, error) {
 	for range lockAttempts {
 		file, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)

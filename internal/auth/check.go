@@ -11,13 +11,13 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model/glob"
 )
 
-// maxText is the longest name, group or pattern, in bytes. Names and ids of the API are no longer.
+// maxTextBytes is the maximum length of a name, a group or a pattern. It equals the API's limit for names and ids.
 const maxTextBytes = 255
 
-// flaw describes an invalid key of an entry, and what is allowed there.
+// fieldError describes an invalid key of an entry, and what is allowed there.
 type fieldError struct{ key, detail string }
 
-// flaws validates a principal. Both reading the file and adding to it use these rules.
+// validate returns the principal's invalid fields. It is used both when reading the file and when adding to it.
 func (p Principal) validate() []fieldError {
 	var all []fieldError
 	add := func(key, detail string) {
@@ -49,7 +49,7 @@ func checkPattern(pattern, right string) string {
 	return detail
 }
 
-// checkText says what is wrong with a text that people read in logs and lists, or "".
+// checkText returns what is wrong with a name that will appear in logs and listings, or "" if it is valid.
 func checkText(text, right string) string {
 	switch {
 	case text == "":

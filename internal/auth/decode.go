@@ -17,13 +17,13 @@ type InvalidError struct{ detail string }
 
 func (e *InvalidError) Error() string { return e.detail }
 
-// fault is one mistake in a file. Line 0 means the file as a whole.
+// lineError is one error in a token file. Line 0 means the file as a whole.
 type lineError struct {
 	line   int
 	detail string
 }
 
-// invalid returns an error for some faults, or nil if there are none.
+// newInvalidError combines the errors of a file into an *InvalidError. It returns nil if there are none.
 func newInvalidError(path string, faults []lineError) error {
 	if len(faults) == 0 {
 		return nil
@@ -67,9 +67,9 @@ type document struct {
 
 func (doc document) empty() bool { return len(doc.entries)+len(doc.accounts)+len(doc.identities) == 0 }
 
-// decoder walks over the nodes of one file, so that every fault can name its line.
+// decoder walks the YAML nodes of a token file, and collects errors with their line numbers.
 type decoder struct {
-	// subject is the prefix of the faults' messages, which names the entry.
+	// subject names the current entry. It is the prefix of the error messages.
 	subject string
 	errs    []lineError
 }
@@ -78,7 +78,7 @@ func (d *decoder) addError(node *yaml.Node, format string, args ...any) {
 	d.errs = append(d.errs, lineError{node.Line, d.subject + fmt.Sprintf(format, args...)})
 }
 
-// decode reads a file's content. One without entries is none of its faults.
+// decode parses a token file's content. A file without entries is not an error here.
 func decode(content []byte) (document, []lineError) {
 	var doc document
 	var root, more yaml.Node
@@ -138,7 +138,7 @@ func (d *decoder) readEntries(list *yaml.Node) []entry {
 	return entries
 }
 
-// entry reads one token of the list.
+// readEntry reads one token of the list.
 func (d *decoder) readEntry(node *yaml.Node) entry {
 	e := entry{line: node.Line}
 	fields := map[string]*yaml.Node{}
@@ -155,7 +155,7 @@ func (d *decoder) readEntry(node *yaml.Node) entry {
 	return e
 }
 
-// flaws reports those of a principal at the lines of its fields.
+// validate validates a principal, and records each error at the line of its field.
 func (d *decoder) validate(p Principal, fields map[string]*yaml.Node) {
 	for _, f := range p.validate() {
 		if at := fields[f.key]; at != nil && !d.hasError(at) {
@@ -164,7 +164,7 @@ func (d *decoder) validate(p Principal, fields map[string]*yaml.Node) {
 	}
 }
 
-// faulty reports whether a line already has a fault, so that one mistake is not reported twice.
+// hasError reports whether the node's line already has an error, so that one mistake is not reported twice.
 func (d *decoder) hasError(node *yaml.Node) bool {
 	for _, f := range d.errs {
 		if f.line == node.Line {
@@ -207,7 +207,8 @@ func (d *decoder) field(e *entry, key, value *yaml.Node) {
 	}
 }
 
-// right reads one of the keys that every kind of entry has. It returns false for any other key.
+// readCommonField reads a key that all kinds of entry share, such as scope or groups. It returns false for any other
+// key.
 func (d *decoder) readCommonField(p *Principal, key, value *yaml.Node) bool {
 	switch key.Value {
 	case "scope":
@@ -232,7 +233,8 @@ func (d *decoder) rateLimit(value *yaml.Node) int {
 	return limit
 }
 
-// hash never puts the value into an error, because it may be a token that was pasted by mistake.
+// readHash reads the hash of a token. It never quotes the value in an error, because it may be a token that was pasted
+// by mistake.
 func (d *decoder) readHash(e *entry, value *yaml.Node) {
 	digits, found := strings.CutPrefix(d.text("hash", value), "sha256:")
 	sum, err := hex.DecodeString(digits)
@@ -243,7 +245,7 @@ func (d *decoder) readHash(e *entry, value *yaml.Node) {
 	e.hash = hash(sum)
 }
 
-// disagreements finds the conflicts between entries that are each valid by themselves.
+// findConflicts finds the conflicts between entries that are each valid by themselves.
 func findConflicts(entries []entry) []lineError {
 	var faults []lineError
 	byID := map[string]int{}
@@ -273,7 +275,7 @@ func findConflicts(entries []entry) []lineError {
 	return faults
 }
 
-// place returns the name of the entry at an index, for error messages.
+// label returns the name of the entry at an index, for error messages.
 func (e entry) label(index int) string {
 	if e.line == 0 {
 		return fmt.Sprintf("the new token (%s)", quoted(e.Name))

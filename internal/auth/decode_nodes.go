@@ -9,7 +9,8 @@ import (
 // pair is a key of a mapping with its value.
 type pair struct{ key, value *yaml.Node }
 
-// mapping returns the pairs of a mapping, refusing anything else and repeated keys.
+// mapping returns the keys and values of a YAML mapping. It records an error for any other kind of node, and for
+// repeated keys.
 func (d *decoder) mapping(node *yaml.Node, right string) []pair {
 	mapping := resolved(node)
 	if mapping.Kind != yaml.MappingNode {
@@ -39,7 +40,7 @@ func resolved(node *yaml.Node) *yaml.Node {
 	return node
 }
 
-// nameOf is the name within an entry's node as faults show it in front, if there is one.
+// nameOf returns the name in an entry's node, formatted as a prefix for error messages, if it has one.
 func nameOf(node *yaml.Node) string {
 	for i := 0; i+1 < len(node.Content) && node.Kind == yaml.MappingNode; i += 2 {
 		if node.Content[i].Value == "name" {
@@ -77,7 +78,7 @@ func (d *decoder) texts(key string, node *yaml.Node) []string {
 
 func isNull(node *yaml.Node) bool { return node.Kind == yaml.ScalarNode && node.ShortTag() == "!!null" }
 
-// readList reads a list whose entries must have different keys. noun names an entry in faults.
+// readList reads a list whose entries must have different keys. noun names an entry in error messages.
 func readList[E any](d *decoder, list pair, noun string, read func(*yaml.Node) (entry E, key string)) (all []E) {
 	if isNull(list.value) {
 		return nil

@@ -1,20 +1,20 @@
 // Package auth identifies callers and their permissions: principals, scopes and the token file.
 //
-// A token is a random string that its owner sends as `Authorization: Bearer …`. The file holds its id and its
-// SHA-256, never the token: reading the file grants no access. A plain hash is enough, without salt and without
-// stretching, because a token's secret has 256 bits of entropy from crypto/rand: there is no dictionary of those, and
-// no two are alike.
+// A token is a random string that its owner sends as `Authorization: Bearer …`. The file holds its id and its SHA-256,
+// never the token: reading the file grants no access. A plain hash is enough, without salt and without stretching,
+// because a token's secret has 256 bits of entropy from crypto/rand: there is no dictionary of those, and no two are
+// alike.
 //
 // # Invariants
 //
-// Verify is lock-free and costs one hash and one comparison in constant time, whether the id is known or not. A token
-// shows in no error, log line or state, even if the file contains one by mistake; nor does a hash.
+// Verify is lock-free and costs one hash and one comparison in constant time, whether the id is known or not. Neither a
+// token nor a hash ever appears in an error or a log line, even if the file contains a token by mistake.
 //
 // # When something fails
 //
-// Open rejects an invalid file, and names the entry, the key and the expected value. If a later version is invalid,
-// the last valid one stays in force. File logs that once, and Problem returns the cause until it is fixed. A missing
-// or empty file revokes no token.
+// Open rejects an invalid file, and names the entry, the key and the expected value. If a later version is invalid, the
+// last valid one stays in use. File logs that once, and Problem returns the cause until it is fixed. A missing or empty
+// file revokes no token.
 //
 // # What it does not do
 //
@@ -22,8 +22,8 @@
 //
 // # Issuers
 //
-// The file may also name Kubernetes ServiceAccounts, and identities of OpenID Connect. The package issuers checks
-// their tokens, and signs people in.
+// The file may also name Kubernetes ServiceAccounts, and identities of OpenID Connect. The package issuers checks their
+// tokens, and signs people in.
 //
 // # Sessions
 //

@@ -18,10 +18,11 @@ func ParseExpiry(text string) (time.Time, error) {
 	return time.Time{}, errors.New("must be a date such as 2027-01-31, or a time such as 2027-01-31T18:00:00Z")
 }
 
-// Expired reports whether the token is refused for its age.
+// Expired reports whether the token has expired.
 func (e Entry) Expired(now time.Time) bool { return !e.ExpiresAt.IsZero() && !now.Before(e.ExpiresAt) }
 
-// inForce reads the clock only for a token that expires, because each heartbeat comes by here.
+// unlessExpired returns the entry's principal if the token is known and has not expired. It reads the clock only for a
+// token with an expiry, because it runs for every heartbeat.
 func (f *File) unlessExpired(e Entry, known bool) (Principal, bool) {
 	if !known || !e.ExpiresAt.IsZero() && e.Expired(f.options.Now()) {
 		return Principal{}, false
@@ -29,7 +30,7 @@ func (f *File) unlessExpired(e Entry, known bool) (Principal, bool) {
 	return e.Principal, true
 }
 
-// warnOfExpiries logs once that a token expires soon, and once that it has.
+// warnOfExpiries logs one warning when a token is about to expire, and another when it has expired.
 func (f *File) warnOfExpiries() {
 	now := f.options.Now()
 	warned := map[string]string{}

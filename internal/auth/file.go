@@ -10,9 +10,9 @@ import (
 	"time"
 )
 
-// Options of a token file in force.
+// Options configures Open.
 type Options struct {
-	// Path of the file, or of a link to it.
+	// Path is the path of the file, or of a symbolic link to it.
 	Path string
 	// Admin, if set, is an admin's token that counts as an entry of the file.
 	Admin string
@@ -26,10 +26,10 @@ type Options struct {
 
 const defaultEvery = time.Second
 
-// mtimeResolution is the coarsest step of a file system's clock. A second change within one step does not show.
+// mtimeResolution is the coarsest resolution of modification times. Two changes within that time may have the same one.
 const mtimeResolution = 2 * time.Second
 
-// File is a token file in force, kept up to date by Run.
+// File is a loaded token file. Run reloads it when it changes.
 type File struct {
 	options Options
 	current atomic.Pointer[state]
@@ -42,7 +42,7 @@ type File struct {
 	warned map[string]string
 }
 
-// state has the tokens in force, and the reason why a newer version of the file was rejected.
+// state holds the tokens in use, and the reason why a newer version of the file was rejected.
 type state struct {
 	tokens  *Tokens
 	problem string
@@ -83,16 +83,16 @@ func (f *File) Identify(token string) (Principal, error) {
 	return Principal{}, ErrRefused
 }
 
-// Tokens are those of the version in force.
+// Tokens returns the tokens that are currently in use.
 func (f *File) Tokens() *Tokens { return f.current.Load().tokens }
 
-// Problem says why the newest version of the file is not in force, or "".
+// Problem returns why the newest version of the file was rejected, or "".
 func (f *File) Problem() string { return f.current.Load().problem }
 
-// Since is when the file came to be as it is: in force, or a problem.
+// Since returns when the current version was loaded, or when the current problem began.
 func (f *File) Since() time.Time { return f.current.Load().since }
 
-// Warnings are those of the version in force.
+// Warnings returns the warnings about the version in use.
 func (f *File) Warnings() []string { return f.current.Load().tokens.Warnings() }
 
 // Run reloads the file when it changes, until the context ends, and then returns nil. Call it only once.
@@ -123,7 +123,7 @@ func (f *File) poll() {
 			"error", err)
 		f.current.Store(&state{tokens: now.tokens, problem: err.Error(), since: f.options.Now()})
 	case err != nil:
-		// Told already.
+		// The error has already been logged.
 	case now.problem != "" || f.digest != sha256.Sum256(content) || !slices.Equal(tokens.warnings, now.tokens.warnings):
 		f.activate(content, tokens)
 	}
@@ -135,7 +135,7 @@ func (f *File) unchanged(info os.FileInfo) bool {
 		f.seen.ModTime().Equal(info.ModTime()) && f.readAt.Sub(info.ModTime()) > mtimeResolution
 }
 
-// load reads the file and remembers the state that it had.
+// load reads and parses the file, and records its metadata for the next check.
 func (f *File) load() ([]byte, *Tokens, error) {
 	readAt := f.options.Now()
 	content, info, err := readFile(f.options.Path)
@@ -151,7 +151,7 @@ func (f *File) load() ([]byte, *Tokens, error) {
 	return content, tokens, err
 }
 
-// adopt puts a version into force.
+// activate makes a newly loaded version the current one.
 func (f *File) activate(content []byte, tokens *Tokens) {
 	for _, warning := range tokens.warnings {
 		if !slices.Contains(f.current.Load().tokens.warnings, warning) {

@@ -11,7 +11,7 @@ import (
 	"time"
 )
 
-// How long a session lasts: without a request, and in all.
+// A session ends after Idle without a request, and Absolute after the login.
 const (
 	Idle     = 30 * time.Minute
 	Absolute = 12 * time.Hour
@@ -19,7 +19,8 @@ const (
 
 // TokenSource finds the principal of a token.
 type TokenSource interface {
-	// Identify returns the principal of a token. An error other than ErrRefused has a cause that the caller may read.
+	// Identify returns the principal of a token. The text of an error other than ErrRefused is safe to show to the
+	// caller.
 	Identify(token string) (Principal, error)
 	// Lookup returns the principal of a token that was verified before, by its id.
 	Lookup(id string) (Principal, bool)
@@ -44,18 +45,19 @@ type GateOptions struct {
 // Gate authenticates requests, by a bearer token or by a session's cookie.
 type Gate struct{ opts GateOptions }
 
-// ErrRefused says that a token is unknown.
+// ErrRefused means that a token is unknown, revoked or expired.
 var ErrRefused = errors.New("the token is unknown, was revoked, or has expired")
 
-// ErrNoIssuer says that a login could not ask its issuer. The rest of such an error is only for the log.
+// ErrNoIssuer means that the identity provider could not be reached during a login. Log the wrapped details, but do not
+// show them.
 var ErrNoIssuer = errors.New("the issuer is unavailable")
 
-// LoginAgainError sends a browser to the issuer once more, with fewer scopes.
+// LoginAgainError asks the caller to redirect the browser to Page, to retry the login with fewer OAuth scopes.
 type LoginAgainError struct{ Page string }
 
 func (*LoginAgainError) Error() string { return "the issuer has refused a guessed scope" }
 
-// NewGate makes a Gate.
+// NewGate returns a Gate with the given options.
 func NewGate(o GateOptions) (*Gate, error) {
 	switch {
 	case o.Tokens == nil:
@@ -86,7 +88,8 @@ func (g *Gate) Authenticate(r *http.Request) (Principal, error) {
 	return p, nil
 }
 
-// loggedIn returns the request's session, unless it has ended. It may be idle: a copy of it need not be.
+// loggedIn returns the request's session, unless it has expired or was logged out. It accepts an idle session, because
+// a copy of the cookie may have been used more recently.
 func (g *Gate) loggedIn(r *http.Request) (session, Principal, bool) {
 	s, ok := g.session(r)
 	if !ok {
@@ -111,7 +114,8 @@ func (g *Gate) Login(w http.ResponseWriter, r *http.Request, token string) (Prin
 	return g.BeginSession(w, r, id)
 }
 
-// Begin is Login for a caller who has proved an id that the TokenSource can look up. The id has no dot.
+// BeginSession starts a session for a caller who was authenticated elsewhere, such as by single sign-on. The
+// TokenSource must know the id, which must not contain a dot.
 func (g *Gate) BeginSession(w http.ResponseWriter, r *http.Request, id string) (Principal, error) {
 	p, known := g.opts.Tokens.Lookup(id)
 	if !known {
@@ -121,10 +125,10 @@ func (g *Gate) BeginSession(w http.ResponseWriter, r *http.Request, id string) (
 	return p, g.setCookie(w, r, session{id: id, began: now, used: now, nonce: rand.Text()})
 }
 
-// renewAfter is how old a session's last use may be before the cookie is written anew.
+// renewAfter is the minimum time between two renewals of a session's cookie.
 const renewAfter = time.Minute
 
-// Renew keeps the session of a request from running out of time, if it has one.
+// Renew resets the idle timer of the request's session, if it has one.
 func (g *Gate) Renew(w http.ResponseWriter, r *http.Request) {
 	s, ok := g.session(r)
 	now := g.opts.Now()
@@ -132,7 +136,7 @@ func (g *Gate) Renew(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	s.used = now
-	// The session holds all the same until it is idle for too long.
+	// If this fails, the session stays valid until its idle timeout.
 	_ = g.setCookie(w, r, s)
 }
 
@@ -140,7 +144,7 @@ func (g *Gate) Renew(w http.ResponseWriter, r *http.Request) {
 // the cookie, so that its user can try again.
 func (g *Gate) Logout(w http.ResponseWriter, r *http.Request) error {
 	if s, p, ok := g.loggedIn(r); ok {
-		// A browser that is closed right after the click must not cancel it.
+		// The logout must complete even if the browser is closed right after the click.
 		if err := g.opts.Logouts.LogOut(context.WithoutCancel(r.Context()), p.Name, s.name(), s.expires()); err != nil {
 			return err
 		}
@@ -157,7 +161,7 @@ func (g *Gate) setCookie(w http.ResponseWriter, r *http.Request, s session) erro
 	if err != nil {
 		return fmt.Errorf("sign the session: %w", err)
 	}
-	// The browser forgets it with the session; the server does not rely on it.
+	// Max-Age lets the browser drop the cookie when the session expires. The server checks the expiry itself.
 	http.SetCookie(w, cookie(r, key, s.sign(key), int(s.expires().Sub(g.opts.Now()).Seconds())))
 	return nil
 }
@@ -185,8 +189,8 @@ const (
 	plainName  = "coordsvc_session"
 )
 
-// cookieName differs between installations, because browsers share cookies among the ports of a host. Without a key it
-// is the name that older versions set.
+// cookieName returns the session cookie's name. It differs between installations, because browsers share cookies among
+// the ports of a host. With a nil key, it returns the name that older releases used.
 func cookieName(r *http.Request, key []byte) string {
 	name := plainName
 	if OverTLS(r) {
@@ -202,7 +206,7 @@ func cookie(r *http.Request, key []byte, value string, maxAge int) *http.Cookie 
 	return Cookie(r, cookieName(r, key), value, maxAge)
 }
 
-// Cookie returns one that no script reads, and that other sites send only with a link.
+// Cookie returns an HttpOnly, SameSite=Lax cookie.
 func Cookie(r *http.Request, name, value string, maxAge int) *http.Cookie {
 	//nolint:gosec // G124: over TLS it is secure; without, no browser would take it.
 	return &http.Cookie{

@@ -6,14 +6,14 @@ import (
 	"strings"
 )
 
-// Address is the caller's IP address. It is invalid if the request came over no network.
+// Address returns the caller's IP address. The result is invalid for an in-process request.
 func Address(r *http.Request) netip.Addr {
 	remote, _ := netip.ParseAddrPort(r.RemoteAddr)
 	return remote.Addr().Unmap()
 }
 
-// FromHeader returns the token of an Authorization header that has one: the scheme Bearer in any case, spaces, and a
-// token of the characters that RFC 6750 (section 2.1) and RFC 9110 (token68) know.
+// FromHeader extracts the bearer token from an Authorization header. The scheme is case-insensitive, and the token must
+// have the syntax of RFC 6750, section 2.1.
 func FromHeader(authorization string) (token string, ok bool) {
 	scheme, rest, found := strings.Cut(strings.Trim(authorization, " \t"), " ")
 	token = strings.TrimLeft(rest, " ")

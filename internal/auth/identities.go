@@ -12,19 +12,19 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// Identity admits the callers whose token from an OpenID Connect issuer has some claims. Its Name describes those.
+// Identity grants rights to the callers whose OpenID Connect token has certain claims. Its Name describes those claims.
 type Identity struct {
 	Principal
 
 	// Issuer has no slash at its end. It is "" for --oidc-issuer, and Audience is then "" for --oidc-client-id.
 	Issuer, Audience string
-	// Claims has the patterns of each claim. One of them must match.
+	// Claims maps each required claim to patterns, of which one must match.
 	Claims map[string][]string
-	// Key changes with issuer, audience and claims, but not with the rights.
+	// Key is a hash that identifies the entry. It covers the issuer, the audience and the claims, but not the rights.
 	Key string
 }
 
-// Identities are in the file's order. Do not change them.
+// Identities returns the file's OpenID Connect entries, in order. The caller must not modify them.
 func (t *Tokens) Identities() []Identity { return t.identities }
 
 // Conditions describes for people which claims a token must have.
@@ -41,7 +41,7 @@ func (id *Identity) Conditions() (all []string) {
 	return all
 }
 
-// CheckIssuerURL refuses an address from which keys could be forged on their way.
+// CheckIssuerURL rejects an issuer's URL that does not use TLS, because its keys could be forged in transit.
 func CheckIssuerURL(text string) error {
 	u, err := url.Parse(text)
 	if err != nil || u.Host == "" || u.User != nil {
@@ -55,12 +55,12 @@ func CheckIssuerURL(text string) error {
 	return nil
 }
 
-// IssuerName returns an issuer's URL in one form. People also paste the address of its document.
+// IssuerName normalises an issuer's URL. It also accepts the URL of the discovery document, which people often paste.
 func IssuerName(text string) string {
 	return strings.TrimRight(strings.TrimSuffix(text, "/.well-known/openid-configuration"), "/")
 }
 
-// identity reads one entry of the list identities.
+// readIdentity reads one entry of the list identities.
 func (d *decoder) readIdentity(node *yaml.Node) (id Identity, key string) {
 	fields := map[string]*yaml.Node{}
 	for _, p := range d.mapping(node, "must be a mapping with the keys claims and scope") {

@@ -15,8 +15,8 @@ func (f *File) Lookup(id string) (Principal, bool) {
 	return f.unlessExpired(e.Entry, known)
 }
 
-// SpeaksFor returns why a broker's user may not act as an instance, or nil. The broker has authenticated the user. The
-// tokens of the same name only lend it their rights.
+// AuthorizeBrokerUser returns an error unless the RabbitMQ user may act as the instance. The broker has already
+// authenticated the user, who gets the rights of the tokens with the same name.
 func (f *File) AuthorizeBrokerUser(user, group, instance string) error {
 	e, known := f.current.Load().tokens.byName[user]
 	p, known := f.unlessExpired(e, known)

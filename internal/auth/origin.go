@@ -8,10 +8,11 @@ import (
 	"strings"
 )
 
-// Origin is the account and the host of a command that runs without a token.
+// Origin identifies the OS user and the host of a command that runs without a token, for the audit.
 type Origin struct{ Account, Host string }
 
-// ThisProcess never fails, because a restore must not fail for a name.
+// ThisProcess returns the OS user and the host of the current process. It never fails, because a failed lookup must not
+// stop a restore.
 func ThisProcess() Origin {
 	o := Origin{Account: "uid " + strconv.Itoa(os.Getuid())}
 	if account, err := user.Current(); err == nil {
@@ -21,10 +22,11 @@ func ThisProcess() Origin {
 	return o
 }
 
-// The origin of an entry is a comment behind its id, because earlier versions refuse a file with an unknown key.
+// originComment matches the YAML comment that records who created a token. It is a comment because older releases
+// reject a file with an unknown key.
 var originComment = regexp.MustCompile(`^# coordsvc token new, run by (\PC{1,255}) on ([[:graph:]]{1,255})$`)
 
-// comment is "" for an origin that parseOrigin would not read.
+// comment formats the origin as a YAML comment. It returns "" if parseOrigin could not read the result.
 func (o Origin) comment() string {
 	text := "# coordsvc token new, run by " + o.Account + " on " + o.Host
 	if parseOrigin(text) != o {

@@ -49,14 +49,14 @@ type Principal struct {
 	// Name is empty unless the caller has authenticated.
 	Name  string
 	Scope Scope
-	// Groups are literal, and GroupPatterns as Instances. Read them with Team.
+	// Groups has literal names, and GroupPatterns has patterns with the syntax of Instances. Use Team to read both.
 	Groups, GroupPatterns []string
 	// Instances are patterns for the ids of the workers that it may act for. If there are none, it may act for all. `*`
 	// matches any text including slashes, `?` any one character, and `[a-z]` one of a class.
 	Instances []string
 	// RateLimit is its limit of requests per second, or 0 for the service's limit, or Unlimited.
 	RateLimit int
-	// Entries are the identities of a caller that has several scopes, the highest first. See For.
+	// Entries has the matching identities of a caller with several scopes, the highest scope first. See For.
 	Entries []Principal
 	AddsUp  bool
 }
@@ -67,7 +67,7 @@ func Unrestricted() Principal { return Principal{Scope: Admin} }
 // Authenticated reports whether the caller has proved who it is.
 func (p Principal) Authenticated() bool { return p.Name != "" }
 
-// Unlimited is the RateLimit of a principal that no limit applies to.
+// Unlimited is the RateLimit of a principal without a rate limit.
 const Unlimited = -1
 
 // ParseRateLimit reads a number of requests a second. Both 0 and off are Unlimited.
@@ -82,7 +82,7 @@ func ParseRateLimit(text string) (int, error) {
 	return n, nil
 }
 
-// MaxRateLimit is more than a replica can serve.
+// MaxRateLimit is the largest valid rate limit, which is more than a replica can serve.
 const MaxRateLimit = 1_000_000
 
 // RateLimitText returns the limit in the form that ParseRateLimit reads, or "" for the service's limit.
@@ -120,17 +120,17 @@ func (p Principal) CoversInstance(instanceID string) bool {
 	})
 }
 
-// The reasons for which requests are refused, as the metrics have them.
+// The reasons for rejecting a request. They are label values in metrics.
 const (
 	RefusedUnknown = "unauthenticated"
 	RefusedScope   = "scope"
 	RefusedBinding = "binding"
 )
 
-// RefusalReasons are all of them.
+// RefusalReasons lists all reasons for rejecting a request.
 func RefusalReasons() []string { return []string{RefusedUnknown, RefusedScope, RefusedBinding} }
 
-// key is where a context keeps its principal.
+// contextKey is the context key of the principal.
 type contextKey struct{}
 
 // With returns a context that carries the principal.

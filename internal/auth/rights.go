@@ -5,12 +5,13 @@ import (
 	"slices"
 )
 
-// AddUpHint follows a refusal for which WouldGain is true.
+// AddUpHint is appended to the error message of a rejected request if WouldGain is true.
 const AddUpHint = " Another of the caller's identities would allow it, with `" + addUpKey + ": true` in the token file."
 
 const addUpKey = "rights_add_up"
 
-// RightsAddUp reports whether each identity of a caller counts, and not only those with its highest scope.
+// RightsAddUp reports whether a caller gets the combined rights of all its matching identities, instead of only those
+// with the highest scope.
 func (t *Tokens) RightsAddUp() bool { return t.rightsAddUp }
 
 // PrincipalOf returns a caller that has matched some identities. Until For is called, it has their highest scope, for
@@ -37,7 +38,8 @@ func filter(entries []Principal, keep func(Principal) bool) []Principal {
 	return slices.DeleteFunc(slices.Clone(entries), func(e Principal) bool { return !keep(e) })
 }
 
-// union has the groups of all entries. Its scope is that of an entry for all groups, or else the last and lowest.
+// union returns a principal with the groups of all entries. It has the scope of an entry that covers all groups, if
+// there is one, and otherwise the lowest scope.
 func union(entries []Principal) (sum Principal) {
 	for _, e := range entries {
 		if !e.Team().Restricted() {

@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// session is the content of a cookie: the token's id, the time of the login, and the time of its last use.
+// session is the content of a session cookie: the token's id, the time of the login, and the time of its last use.
 type session struct {
 	id          string
 	began, used time.Time
@@ -30,7 +30,7 @@ func (s session) idle(now time.Time) bool { return !now.Before(s.used.Add(Idle))
 
 const version = "1"
 
-// sign writes the session down: version.id.began.used.nonce.signature.
+// sign encodes and signs the session as version.id.began.used.nonce.signature.
 func (s session) sign(key []byte) string {
 	text := strings.Join([]string{
 		version, s.id, strconv.FormatInt(s.began.Unix(), 36), strconv.FormatInt(s.used.Unix(), 36), s.nonce,

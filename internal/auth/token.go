@@ -22,7 +22,7 @@ const (
 // alphabet is Crockford's base 32 in lower case: no letters that are read as others.
 const alphabet = "0123456789abcdefghjkmnpqrstvwxyz"
 
-// newToken makes a token up. crypto/rand does not fail: it ends the process sooner than give less than it promises.
+// newToken generates a random token. It returns no error, because crypto/rand crashes the process if it fails.
 func newToken() (token, id string) {
 	encoding := base32.NewEncoding(alphabet).WithPadding(base32.NoPadding)
 	random := make([]byte, idBytes+secretBytes)
@@ -31,7 +31,7 @@ func newToken() (token, id string) {
 	return prefix + id + "_" + encoding.EncodeToString(random[idBytes:]), id
 }
 
-// hash returns the hash of a token, which is all that the file stores.
+// hash is the SHA-256 of a token, which is all that the file stores.
 type hash = [sha256.Size]byte
 
 // idOf returns the id within a token, or false for a malformed token.
@@ -47,7 +47,7 @@ func validID(id string) bool {
 	return len(id) == idLength && strings.Trim(id, alphabet) == ""
 }
 
-// secret matches anything that looks like a token or its hash, or like a part of one.
+// secretPattern matches anything that looks like a token or its hash, or like a part of one.
 var secretPattern = regexp.MustCompile(`(?i)coordsvc_[0-9a-z]{8}_[0-9a-z]+|[0-9a-z]{40,}`)
 
 // redacted is the text without anything that looks like a token or a hash. Errors quote what people wrote, and people

@@ -15,21 +15,21 @@ import (
 	"time"
 )
 
-// maxFile limits the size of a token file.
+// maxFileBytes limits the size of a token file.
 const maxFileBytes = 16 << 20
 
-// Entry is one token of a file as people may see it: without its id and its hash.
+// Entry is the public part of a token's entry, without its id and its hash.
 type Entry struct {
 	Principal
 
 	CreatedAt time.Time
 	// ExpiresAt is zero for a token that does not expire.
 	ExpiresAt time.Time
-	// Origin is the file's own claim. It is zero for an entry that was written by hand.
+	// Origin says who created the entry, according to the file. It is zero for an entry that was written by hand.
 	Origin Origin
 }
 
-// Tokens are those of one version of a token file. They never change.
+// Tokens is the parsed content of one version of a token file. It is immutable.
 type Tokens struct {
 	entries []entry
 	byID    map[string]entry
@@ -43,7 +43,7 @@ type Tokens struct {
 	rightsAddUp bool
 }
 
-// Load reads a token file. An *InvalidError lists the faults of its content. A file without a token is refused, because
+// Load reads a token file. An *InvalidError lists the errors in its content. A file without a token is refused, because
 // it would lock out every caller.
 func Load(path string) (*Tokens, error) {
 	content, info, err := readFile(path)
@@ -53,7 +53,8 @@ func Load(path string) (*Tokens, error) {
 	return parse(path, content, info)
 }
 
-// read returns a file's content and its state before that was read: a later change shows as another state.
+// readFile returns a file's content and metadata. It takes the metadata first, so that a concurrent change is noticed
+// at the next check.
 func readFile(path string) ([]byte, os.FileInfo, error) {
 	info, err := os.Stat(path)
 	if err != nil {
@@ -138,7 +139,7 @@ func (t *Tokens) Verify(token string) (Entry, bool) {
 // Warnings describe the problems that do not keep the file from being used.
 func (t *Tokens) Warnings() []string { return slices.Clone(t.warnings) }
 
-// Entries are the tokens in the file's order.
+// Entries returns the tokens in the file's order.
 func (t *Tokens) Entries() []Entry {
 	entries := make([]Entry, len(t.entries))
 	for i, e := range t.entries {
@@ -161,11 +162,11 @@ func (t *Tokens) Fingerprinted() iter.Seq2[Fingerprints, Entry] {
 	}
 }
 
-// Fingerprint is a short digest.
+// Fingerprint returns a short hash of value.
 func Fingerprint(value []byte) string {
 	sum := sha256.Sum256(value)
 	return hex.EncodeToString(sum[:12])
 }
 
-// Accounts are the ServiceAccounts in the file's order.
+// Accounts returns the ServiceAccounts in the file's order.
 func (t *Tokens) Accounts() []Account { return slices.Clone(t.accounts) }

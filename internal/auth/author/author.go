@@ -1,4 +1,5 @@
-// Package author carries an operator from a request to the commands that it causes. Those commands go into the audit.
+// Package author passes the identity of an operator from an HTTP request to the commands that it causes, so that they
+// are recorded in the audit log.
 package author
 
 import (
@@ -14,7 +15,7 @@ const maxUserAgent = 200
 
 type key struct{}
 
-// Mark returns a request whose changes are audited under an action.
+// Mark returns a copy of the request whose context names the author and the action for the audit log.
 func Mark(r *http.Request, via model.Via, action string) *http.Request {
 	p := auth.From(r.Context())
 	var scope auth.Scope
@@ -29,7 +30,7 @@ func Mark(r *http.Request, via model.Via, action string) *http.Request {
 	}))
 }
 
-// Of returns nil for a context whose changes are not audited.
+// Of returns the author in the context, or nil if the context's changes are not audited.
 func Of(ctx context.Context) *model.Author {
 	a, _ := ctx.Value(key{}).(*model.Author)
 	return a

@@ -7,7 +7,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/auth"
 )
 
-// admitAccount maps a token of the cluster to one of the file's service_accounts.
+// authenticateAccount returns the principal of a Kubernetes token, from the file's service_accounts.
 func (s *Source) authenticateAccount(file *auth.Tokens, t *token) (auth.Principal, error) {
 	name := auth.AccountName(t.claims.text("kubernetes.io.namespace"),
 		t.claims.text("kubernetes.io.serviceaccount.name"))

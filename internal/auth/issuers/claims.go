@@ -11,17 +11,18 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model/glob"
 )
 
-// claims are what an issuer says about a caller.
+// claims are the claims of a JWT.
 type claims map[string]any
 
-// UnmarshalJSON keeps the digits of a long numeric id.
+// UnmarshalJSON decodes the claims without rounding long numeric ids.
 func (c *claims) UnmarshalJSON(text []byte) error {
 	decoder := json.NewDecoder(bytes.NewReader(text))
 	decoder.UseNumber()
 	return decoder.Decode((*map[string]any)(c))
 }
 
-// values returns a claim as texts. Dots lead into objects, as in realm_access.roles. A name may have dots too.
+// values returns the values of a claim as strings. The path may use dots for nested objects, as in realm_access.roles,
+// and a claim's own name may contain dots too.
 func (c claims) values(path string) (texts []string) {
 	if path == "email" && c.text("email_verified") == "false" { // an unverified address proves nothing
 		return nil
@@ -60,7 +61,7 @@ func (c claims) satisfy(wanted map[string][]string) bool {
 	return true
 }
 
-// describe names the claims that an entry could match, and says why a usual one does not count.
+// describe lists the token's claims for an error message, and explains why a common one is missing or ignored.
 func (c claims) describe() string {
 	ofProtocol := strings.Fields("iss aud exp iat nbf jti nonce at_hash c_hash auth_time")
 	names := slices.Sorted(maps.Keys(c))

@@ -33,7 +33,7 @@ type keySet struct {
 
 type getJSON = func(ctx context.Context, address string, into any) error
 
-// readKeys skips a key of a kind that it does not know, as RFC 7517 asks.
+// readKeys fetches a JSON Web Key Set. It skips keys of unknown types, as RFC 7517 requires.
 func (k *keySet) readKeys(ctx context.Context, get getJSON, address string) error {
 	var listed struct{ Keys []json.RawMessage }
 	if err := get(ctx, address, &listed); err != nil {
@@ -52,7 +52,7 @@ func (k *keySet) readKeys(ctx context.Context, get getJSON, address string) erro
 	return nil
 }
 
-// discover reads an issuer's own document.
+// discover fetches an issuer's discovery document and keys.
 func (s *Source) discover(ctx context.Context, name string) (*keySet, error) {
 	ctx = oidc.ClientContext(ctx, s.client)
 	provider, err := oidc.NewProvider(ctx, name)
@@ -72,7 +72,8 @@ func (s *Source) discover(ctx context.Context, name string) (*keySet, error) {
 	return keys, nil
 }
 
-// discoverAtAPIServer ignores the document's jwks_uri: on managed clusters it names a host that pods cannot reach.
+// discoverAtAPIServer fetches the cluster's keys from the Kubernetes API server. It ignores the document's jwks_uri,
+// which on managed clusters names a host that pods cannot reach.
 func (s *Source) discoverAtAPIServer(ctx context.Context) (*keySet, error) {
 	keys := &keySet{}
 	if err := s.opts.Get(ctx, "/.well-known/openid-configuration", keys); err != nil {
@@ -97,7 +98,8 @@ func (s *Source) get(ctx context.Context, address string, into any) error {
 	return json.NewDecoder(response.Body).Decode(into)
 }
 
-// guardedTransport demands TLS of every address that a document or a redirect names, and bounds the answers.
+// guardedTransport requires TLS for every URL, including those from documents and redirects, and limits the size of
+// responses.
 type guardedTransport struct{ next http.RoundTripper }
 
 // RoundTrip implements http.RoundTripper.

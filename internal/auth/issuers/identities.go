@@ -12,7 +12,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/auth"
 )
 
-// match returns the file's identities that a token has, or says why it has none.
+// match returns the file's identities that a token matches, or an error that explains why there are none.
 func (s *Source) match(file *auth.Tokens, t *token) (matched []auth.Identity, _ error) {
 	var otherAudiences, compared []string
 	for _, id := range file.Identities() {
@@ -43,7 +43,8 @@ func (s *Source) match(file *auth.Tokens, t *token) (matched []auth.Identity, _ 
 		t.claims.describe())
 }
 
-// isFor accepts a token without an audience, like Cognito's for machines, only if the entry names its client.
+// matchesAudience reports whether the token is meant for the audience. A token without an audience, such as Cognito's
+// for machines, is accepted only if the entry names its client.
 func (t *token) matchesAudience(audience string, id *auth.Identity) bool {
 	if len(t.Audience) == 0 {
 		return id.Claims["client_id"] != nil && t.claims.text("client_id") == audience
@@ -65,7 +66,8 @@ func wrongAudience(t *token, want string) error {
 	return fmt.Errorf("its audience is %q, not %q", t.Audience, want)
 }
 
-// nameOf begins with the issuer, so that no caller can choose the name of a token, or of another issuer's caller.
+// principalName returns the name of a token's caller. It begins with the issuer, so that no caller can impersonate a
+// static token or another issuer's caller.
 func (s *Source) principalName(t *token) string {
 	issuer := "oidc"
 	if name := auth.IssuerName(t.Issuer); name != s.opts.Provider.Issuer {
@@ -78,8 +80,8 @@ func (s *Source) principalName(t *token) string {
 }
 
 // A person's session has an id of the form NAME~KEY~KEY~@PROVIDER, with the keys of the identities that matched at the
-// login. So it needs no issuer, and follows the file. The claims themselves could be too many for a cookie. A session
-// that version c0572bf began names no provider.
+// login. So it needs no issuer, and changes to the file apply to it. The claims themselves could be too many for a
+// cookie. A session that version c0572bf began names no provider.
 const (
 	idSeparator       = "~"
 	providerSeparator = "~@"

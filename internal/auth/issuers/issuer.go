@@ -13,14 +13,14 @@ const (
 	// refreshEvery is how long a key that the issuer has withdrawn is still accepted.
 	refreshEvery = 5 * time.Minute
 	retryEvery   = 5 * time.Second
-	// lookEvery is the shortest pause between two reads, however many unknown keys callers name.
+	// minFetchInterval is the minimum time between two fetches, however many unknown keys callers present.
 	minFetchInterval = time.Second
 	// keyWait is how long a request waits for a key that is not known yet.
 	keyWait = 3 * time.Second
 )
 
-// issuer keeps the keys from one address. Its last keys stay in use during an outage. go-oidc's own key set would
-// send a request for each forged token, and keep a withdrawn key.
+// issuer caches the signing keys of one issuer. The last keys stay in use during an outage. It replaces go-oidc's key
+// set, which would send a request for each forged token, and keep a withdrawn key.
 type issuer struct {
 	name   string
 	stored func() map[string]*keySet
@@ -30,7 +30,7 @@ type issuer struct {
 	keys atomic.Pointer[keySet]
 
 	mu sync.Mutex
-	// failure is the last read's.
+	// failure is the error of the last fetch.
 	failure error
 	// nextRead is closed after the next read; nil while no request waits for one.
 	nextRead chan struct{}
@@ -81,7 +81,7 @@ func (i *issuer) read(ctx context.Context) (ok bool) {
 	return err == nil
 }
 
-// problem is nil once there are keys.
+// problem returns why no keys are available, or nil if there are keys.
 func (i *issuer) problem() error {
 	i.mu.Lock()
 	defer i.mu.Unlock()
@@ -91,7 +91,8 @@ func (i *issuer) problem() error {
 	return i.failure
 }
 
-// awaitRead falls back on the stored keys if none can be read.
+// awaitRead requests a fetch of the keys, and waits for it. If there are still no keys, it falls back on the stored
+// ones.
 func (i *issuer) awaitRead() {
 	i.mu.Lock()
 	if i.nextRead == nil {
@@ -108,7 +109,8 @@ func (i *issuer) awaitRead() {
 	}
 }
 
-// awaitKeys returns nil if they can be neither read nor found in the store.
+// awaitKeys returns the keys, and fetches them if necessary. It returns nil if they can be neither fetched nor found in
+// the store.
 func (i *issuer) awaitKeys() *keySet {
 	if i.keys.Load() == nil {
 		i.awaitRead()

@@ -37,12 +37,13 @@ func loginCookieName(r *http.Request, state string) string {
 	return "coordsvc_login_" + state
 }
 
-// BeginLogin returns the provider's page, which then sends the browser to the URL callback.
+// BeginLogin starts a single sign-on, and returns the URL of the provider's login page. The provider then redirects the
+// browser to callback.
 func (s *Source) BeginLogin(w http.ResponseWriter, r *http.Request, callback, next string) (string, error) {
 	return s.beginLogin(w, r, callback, next, 0)
 }
 
-// beginLogin returns "" if the issuer has refused all lists of scopes.
+// beginLogin starts the given attempt of a login. It returns "" if the issuer has rejected all lists of scopes.
 func (s *Source) beginLogin(w http.ResponseWriter, r *http.Request, callback, next string, try int) (string, error) {
 	config, document, err := s.oauthConfig(callback)
 	if err != nil {
@@ -81,7 +82,7 @@ func (s *Source) FinishLogin(w http.ResponseWriter, r *http.Request, callback st
 	http.SetCookie(w, auth.Cookie(r, cookie.Name, "", -1))
 	login, _ := url.ParseQuery(cookie.Value) // a damaged one fails below
 	next = login.Get("next")
-	// The latter: Cognito.
+	// Cognito reports it in error_description.
 	if response.Get("error") == invalidScope || response.Get("error_description") == invalidScope {
 		try, _ := strconv.Atoi(login.Get("try"))
 		if page, _ := s.beginLogin(w, r, callback, next, try+1); page != "" {
@@ -194,7 +195,7 @@ func (s *Source) oauthConfig(callback string) (*oauth2.Config, *keySet, error) {
 	return config, document, nil
 }
 
-// ClientSecret reads the file anew, so that the secret can be rotated.
+// ClientSecret reads the client secret from its file on every call, so that the secret can be rotated.
 func (p *Provider) ClientSecret() (string, error) {
 	if p.ClientSecretFile == "" {
 		return "", nil
@@ -203,8 +204,8 @@ func (p *Provider) ClientSecret() (string, error) {
 	return strings.TrimSpace(strings.TrimPrefix(string(text), "\ufeff")), err
 }
 
-// scopesToTry returns the configured scopes, or ever fewer guessed ones. An issuer lists the scopes of all its clients,
-// and its refusal need not say which of them this client lacks.
+// scopesToTry returns the lists of OAuth scopes to try in turn: the configured one, or ever shorter guesses. An issuer
+// advertises the scopes of all its clients, and its error need not say which one this client lacks.
 func (p *Provider) scopesToTry(supported []string) (lists [][]string) {
 	if scopes := strings.Fields(strings.ReplaceAll(p.Scopes, ",", " ")); slices.Contains(scopes, oidc.ScopeOpenID) {
 		return [][]string{scopes}

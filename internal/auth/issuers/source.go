@@ -17,14 +17,14 @@ import (
 	"github.com/coordsvc/coordsvc/internal/auth"
 )
 
-// maxVerified bounds the cache. Beyond it, a token costs a signature check for each request.
+// maxVerified limits the cache of verified tokens. Tokens that do not fit are verified on every request.
 const maxVerified = 200_000
 
 // Options configures New.
 type Options struct {
 	// File names the accounts and the identities.
 	File *auth.File
-	// Audience must be among those of a ServiceAccount's token. So one for the API server is refused.
+	// Audience must be among the audiences of a ServiceAccount's token, so that a token for the API server is rejected.
 	Audience string
 	// Get reads a path of the API server as JSON. It is called only while the file names an account.
 	Get      func(ctx context.Context, path string, into any) error
@@ -55,12 +55,12 @@ type Source struct {
 	logRefusal, logUnverified rate.Sometimes
 
 	mu sync.RWMutex
-	// listed has the provider and the issuers of the file, by their auth.IssuerName.
+	// listed has the login provider and the issuers that the file names, by their auth.IssuerName.
 	listed   map[string]*issuer
 	verified map[[sha256.Size]byte]verifiedToken
 }
 
-// admission is the result of checking a token. It holds as long as the file and the keys are the same.
+// verifiedToken is the cached result of verifying a token. It is valid as long as the file and the keys are unchanged.
 type verifiedToken struct {
 	principal auth.Principal
 	expires   time.Time
@@ -103,7 +103,8 @@ func (s *Source) Run(ctx context.Context) error {
 	return s.File.Run(ctx)
 }
 
-// runListed runs each issuer for as long as it is listed, and empties the cache of expired tokens.
+// runListed runs the key refresh of each configured issuer, stops it when the issuer is removed, and evicts expired
+// tokens from the cache.
 func (s *Source) runListed(ctx context.Context) {
 	var beside sync.WaitGroup
 	defer beside.Wait()
@@ -154,7 +155,8 @@ func (s *Source) listedNames() (names []string) {
 	return names
 }
 
-// issuerOf is for one of listedNames. A request can ask for it before runListed has started it.
+// issuerOf returns the issuer with a name from listedNames. It creates it if a request needs it before runListed has
+// started it.
 func (s *Source) issuerOf(name string) *issuer {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -171,7 +173,7 @@ func (s *Source) forgetIssuer(name string) {
 	delete(s.listed, name)
 }
 
-// Problem says why the file's newest version is not in force, or why some of its entries cannot sign in.
+// Problem returns why the file's newest version was rejected, or why some of its entries cannot sign in.
 func (s *Source) Problem() string { return cmp.Or(s.File.Problem(), s.problemOfIssuers()) }
 
 func (s *Source) problemOfIssuers() string {

@@ -8,16 +8,17 @@ import (
 	"time"
 )
 
-// KeyStore keeps all issuers' keys for a leader that starts while an issuer is down. Its workers would turn stale.
+// KeyStore persists the issuers' keys, so that a leader that starts while an issuer is down can still authenticate its
+// workers.
 type KeyStore interface {
-	// IssuerKeys returns false unless this replica leads.
+	// IssuerKeys returns the stored keys. leads is false unless this replica is the leader.
 	IssuerKeys() (stored []byte, leads bool)
 	StoreIssuerKeys(ctx context.Context, keys []byte) error
 }
 
 const (
 	storeEvery = 5 * time.Second
-	// maxStored fits into a ledger entry of every store. It is about a hundred keys.
+	// maxStoredBytes keeps the keys within one ledger entry of every store. It allows about a hundred keys.
 	maxStoredBytes = 48 << 10
 )
 
@@ -47,7 +48,8 @@ func (s *Source) storeKeys(ctx context.Context) {
 	}
 }
 
-// encodeKeys returns nil if there are none. It leaves out the issuers that do not fit.
+// encodeKeys encodes the keys for the store, or returns nil if there are none. It leaves out the issuers that do not
+// fit.
 func (s *Source) encodeKeys() (text []byte) {
 	var inUse []*issuer
 	if s.HasAccounts() {

@@ -15,10 +15,10 @@ import (
 	"github.com/coordsvc/coordsvc/internal/auth"
 )
 
-// clockLeeway admits a new token whose issuer's clock is ahead.
+// clockLeeway is the allowed clock skew for a token that is not valid yet.
 const clockLeeway = time.Minute
 
-// Algorithms are those with a public key.
+// Algorithms returns the accepted signature algorithms, which are all asymmetric.
 func Algorithms() []jose.SignatureAlgorithm {
 	return []jose.SignatureAlgorithm{
 		jose.RS256, jose.RS384, jose.RS512, jose.PS256, jose.PS384, jose.PS512, jose.ES256, jose.ES384, jose.ES512,
@@ -26,13 +26,13 @@ func Algorithms() []jose.SignatureAlgorithm {
 	}
 }
 
-// token is in force, and a known issuer has signed it. Its audience is not checked yet.
+// token is an unexpired JWT that a known issuer has signed. Its audience has not been checked yet.
 type token struct {
 	*oidc.IDToken
 	signer
 
 	claims claims
-	// Its issuer is the cluster's, or a listed one, or both.
+	// ofCluster and ofListed say whether the issuer is the Kubernetes cluster, a configured one, or both.
 	ofCluster, ofListed bool
 }
 
@@ -42,7 +42,7 @@ type signer struct {
 	keys   *keySet
 }
 
-// verify checks algorithm, issuer, signature and times. The token's sender may read its errors.
+// verify checks a JWT's algorithm, issuer, signature and times. Its errors are safe to show to the token's sender.
 func (s *Source) verify(text string) (*token, error) {
 	parsed, err := jwt.ParseSigned(text, Algorithms())
 	if wrong, is := errors.AsType[*jose.ErrUnexpectedSignatureAlgorithm](err); is {
@@ -75,7 +75,7 @@ func (s *Source) verify(text string) (*token, error) {
 	return t, t.Claims(&t.claims)
 }
 
-// sourcesFor returns where the keys of the issuer are that a token names, and notes its kind.
+// sourcesFor returns the key sources for the issuer that a token names, and sets t.ofCluster and t.ofListed.
 func (s *Source) sourcesFor(t *token, named string) (sources []*issuer, _ error) {
 	t.ofListed = slices.Contains(s.listedNames(), auth.IssuerName(named))
 	if s.HasAccounts() {
@@ -130,7 +130,7 @@ func verifyWith(key jose.JSONWebKey, issuer, text, algorithm string) (*oidc.IDTo
 	if key.Algorithm != "" && key.Algorithm != algorithm {
 		return nil, fmt.Errorf("its algorithm is %s, and its key is for %s", algorithm, key.Algorithm)
 	}
-	// Each entry of the token file has its own audience, and verify words the faults of time.
+	// The caller checks the audience, which differs by entry, and verify checks the times with clearer errors.
 	config := &oidc.Config{SupportedSigningAlgs: []string{algorithm}, SkipClientIDCheck: true, SkipExpiryCheck: true}
 	keys := &oidc.StaticKeySet{PublicKeys: []crypto.PublicKey{key.Key}}
 	return oidc.NewVerifier(issuer, keys, config).Verify(context.Background(), text) // it sends no request

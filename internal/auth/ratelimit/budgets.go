@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// generationSize is how many budgets a table has at least before it forgets one.
+// generationSize is the number of buckets that a table holds before it starts to evict the oldest.
 const generationSize = 1 << 15
 
 // rate allows burst requests at once, and perSecond on average.

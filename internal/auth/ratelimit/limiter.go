@@ -17,9 +17,10 @@ import (
 )
 
 const (
-	// instanceRate is the least that an instance gets for each of its calls.
+	// instanceRate is the minimum rate, in requests per second, that an instance gets for each kind of call.
 	instanceRate = 10
-	// heldRate is higher, because a worker sends its next held heartbeat after each change of its subscriptions.
+	// longPollRate is the rate for long-polling heartbeats. It is higher, because a worker sends a new one after each
+	// change of its subscriptions.
 	longPollRate = 200
 	// newInstances is how many unknown instances of one caller may start at once.
 	newInstances = 1000
@@ -42,7 +43,7 @@ type Limiter struct {
 	opts  Options
 	began time.Time
 	seed  maphash.Seed
-	// twicePace is twice the documented number of heartbeats in a second.
+	// heartbeatRate is twice the number of heartbeats per second that the documentation asks a worker to send.
 	heartbeatRate int
 
 	callers, instances, failures *budgets
@@ -63,7 +64,7 @@ func New(o Options) *Limiter {
 	}
 }
 
-// Error refuses a request. Nothing was done.
+// Error means that a request was rejected because of a rate limit. Wait is the time until a retry can succeed.
 type Error struct {
 	Detail string
 	Wait   time.Duration
@@ -71,13 +72,13 @@ type Error struct {
 
 func (e *Error) Error() string { return e.Detail }
 
-// RetryAfter is the value of that header.
+// RetryAfter returns the value of the Retry-After header.
 func (e *Error) RetryAfter() string { return strconv.Itoa(int(math.Ceil(e.Wait.Seconds()))) }
 
-// Instance names a worker's call about itself.
+// Instance identifies one kind of call that a worker makes about itself, such as its heartbeats.
 type Instance struct {
 	Operation, Group, ID string
-	// Election is set for a candidate, which may stand in many.
+	// Election is set for a call about an election, because one instance may take part in many.
 	Election string
 	Held     bool
 }
@@ -91,7 +92,7 @@ type key struct {
 	Instance
 }
 
-// callerOf returns a limit of 0 for a caller without one.
+// callerOf returns the bucket key and the rate limit of a request's caller. The limit is 0 if there is none.
 func (l *Limiter) callerOf(r *http.Request) (k key, perSecond int) {
 	p := auth.From(r.Context())
 	perSecond = max(cmp.Or(p.RateLimit, l.opts.PerSecond), 0)
@@ -112,13 +113,13 @@ func (l *Limiter) take(from *budgets, k key, r rate) time.Duration {
 	return from.take(maphash.Comparable(l.seed, k), r, l.opts.Now().Sub(l.began))
 }
 
-// Limits reports whether a request's caller has a limit.
+// IsLimited reports whether a request's caller has a limit.
 func (l *Limiter) IsLimited(r *http.Request) bool {
 	_, perSecond := l.callerOf(r)
 	return perSecond > 0
 }
 
-// Request counts a request against its caller.
+// Request counts a request against its caller's limit, and returns an error if that is exceeded.
 func (l *Limiter) Request(r *http.Request) *Error {
 	k, perSecond := l.callerOf(r)
 	if perSecond == 0 {
@@ -130,8 +131,8 @@ func (l *Limiter) Request(r *http.Request) *Error {
 	return nil
 }
 
-// Worker counts a call against its instance. known reports whether the service has a record of the instance. If not,
-// the caller must have room for a new one, or invented ids would evade the limit.
+// Worker counts a worker's call against the limit of its instance. known reports whether the service has a record of
+// the instance. An unknown instance also counts against its caller, so that invented ids cannot evade the limit.
 func (l *Limiter) Worker(r *http.Request, call Instance, known func() bool) *Error {
 	k, perSecond := l.callerOf(r)
 	if perSecond == 0 {
@@ -164,7 +165,8 @@ func (l *Limiter) FailedSignIn(r *http.Request) *Error {
 	return nil
 }
 
-// Stranger is FailedSignIn for a program's request. Without a general limit, such requests always get 401.
+// Unauthenticated is like FailedSignIn, but for an API request. If no general rate limit is set, it never rejects, so
+// such requests always get 401.
 func (l *Limiter) Unauthenticated(r *http.Request) *Error {
 	if l.opts.PerSecond == 0 {
 		return nil
