@@ -8,18 +8,20 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model"
 )
 
-// MaxName is the length of the longest source in bytes. AMQP carries no longer name.
+// MaxName is the maximum length of a source's name in bytes. It is AMQP's limit.
 const MaxName = 255
 
-// Binding is an application's own exchange, stream or topic, which may carry any message.
+// Binding connects one of an application's own exchanges, streams or topics to a group. Such a source may also carry
+// unrelated messages.
 type Binding struct {
-	// Source names it. Its messages belong to Group, unless they name a group themselves.
+	// Source is the name of the exchange, stream or topic. Its messages belong to Group, unless they name a group
+	// themselves.
 	Source, Group string
 	// Replies is true if the group's outgoing messages are published there too, as events of eventsource-py.
 	Replies bool
 }
 
-// ParseBinding reads "source=group". Without "=group", it is the default group.
+// ParseBinding parses "source=group". Without "=group", the source is bound to the default group.
 func ParseBinding(s string) (Binding, error) {
 	source, group, named := strings.Cut(s, "=")
 	if !named {
@@ -43,7 +45,7 @@ func (b Binding) check() error {
 
 func (b Binding) String() string { return b.Source + "=" + b.Group }
 
-// CheckBindings refuses a source that is bound twice, or is one of the service's own under prefix.
+// CheckBindings returns an error if a source is bound twice, or is one of the service's own sources under prefix.
 func CheckBindings(bindings []Binding, prefix string) error {
 	seen := map[string]bool{}
 	for _, b := range bindings {

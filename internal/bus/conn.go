@@ -5,22 +5,23 @@ import (
 	"sync"
 )
 
-// Dial connects. Everything that is published after its return reaches Conn.Live, and nothing older does.
+// Dial connects to the broker. Conn.Live receives every message that is published after Dial returns, and no older one.
 type Dial func(ctx context.Context) (Conn, error)
 
 // Conn is one connection to a broker that keeps messages in a log. After an error of Live or Check, it is closed.
 type Conn interface {
-	// Live calls take, maybe concurrently, with the messages of all sources as they come. kept is true if a Cursor
-	// returns the message too.
+	// Live calls take for each new message of any source, possibly concurrently. kept is true if a Cursor also returns
+	// the message.
 	Live(ctx context.Context, take func(m *Message, kept bool)) error
-	// Check returns nil if workers can publish heartbeats, and Live has handed over all that came before the call.
+	// Check returns nil if workers can publish heartbeats, and Live has delivered every message that was published
+	// before the call.
 	Check(ctx context.Context) error
 	// Publish returns nil when the broker has the messages.
 	Publish(ctx context.Context, messages ...*Message) error
-	// Open continues a source at the stored position. Without one, it starts one heartbeat timeout back: the beginning
-	// would replay days of shutdowns.
+	// Open returns a cursor at the source's stored position. Without a stored position, it starts one heartbeat timeout
+	// ago, so as not to replay days of old shutdowns.
 	Open(ctx context.Context, source string) (Cursor, error)
-	// Close ends all calls.
+	// Close closes the connection, which ends all running calls.
 	Close()
 }
 
@@ -29,12 +30,13 @@ type Conn interface {
 type Cursor interface {
 	// Next returns the next messages, or none after a few seconds.
 	Next(ctx context.Context) ([]*Message, error)
-	// Store stores the position after all that Next has returned.
+	// Store saves the position after the last message that Next has returned.
 	Store(ctx context.Context) error
 	Close()
 }
 
-// Progress lets Conn.Check wait for Conn.Live. Its zero value is ready for use.
+// Progress tracks how far each source has been read, so that Conn.Check can wait for Conn.Live to catch up. Its zero
+// value is ready for use.
 type Progress[Source comparable, Position any] struct {
 	mu      sync.Mutex
 	at      map[Source]Position
@@ -55,7 +57,7 @@ func (p *Progress[Source, Position]) Set(source Source, at Position) {
 	}
 }
 
-// Await returns when a source's position is far enough.
+// Await waits until reached returns true for a source's position.
 func (p *Progress[Source, Position]) Await(ctx context.Context, source Source, reached func(Position) bool) error {
 	for {
 		at, changed := p.watch(source)

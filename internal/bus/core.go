@@ -15,7 +15,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/ports"
 )
 
-// Adapter is the bus on one kind of broker.
+// Adapter is the implementation of the bus for one kind of broker.
 type Adapter interface {
 	ports.Bus
 	// Run connects, and reconnects, until ctx ends.
@@ -32,14 +32,14 @@ type Receiver interface {
 	ReceiveShutdown(ctx context.Context, n model.Shutdown) error
 	// ReceiveAssignment receives an assignment that a worker published on the reserved topic.
 	ReceiveAssignment(ctx context.Context, a model.Assignment) error
-	// ReceiveRefusal learns why a heartbeat or a shutdown notification was refused. It must not wait.
+	// ReceiveMessageError is told why a heartbeat or a shutdown notification was rejected. It must not block.
 	ReceiveMessageError(ctx context.Context, r model.MessageError)
 	// BusUp and BusDown report that consuming (re)started or stopped.
 	BusUp()
 	BusDown(reason error)
 }
 
-// Broker is what Core needs of an adapter.
+// Broker holds the broker-specific functions that an adapter gives to Core.
 type Broker struct {
 	// Kind is shown in health and metrics. Address is the URL without secrets.
 	Kind, Address string
@@ -47,19 +47,19 @@ type Broker struct {
 	SourceOf func(topic string) string
 	// Describe returns the attributes of a message's span.
 	Describe func(m *Message) []attribute.KeyValue
-	// CanSend is false while a message would certainly fail.
+	// CanSend returns false while sending is known to fail.
 	CanSend func() bool
 	// Send returns nil when the broker has the message.
 	Send func(ctx context.Context, m *Message) error
 }
 
-// The problems of a bus before and after Run.
+// The reasons why a bus is not ready before and after Run.
 var (
 	ErrNotYet  = errors.New("not connected yet")
 	ErrStopped = errors.New("stopped")
 )
 
-// Core is the part that all adapters share. It implements ports.Bus.
+// Core has the logic that all adapters share: encoding, decoding, health and statistics. It implements ports.Bus.
 type Core struct {
 	// Counts has the counters, which the adapter increments too.
 	Counts Counts
@@ -70,7 +70,7 @@ type Core struct {
 	run string
 	// groups has the group of each bound source.
 	groups map[string]string
-	// heartbeats wait to be published.
+	// heartbeats is the queue of heartbeats that wait to be published.
 	heartbeats chan *Message
 	running    atomic.Bool
 	// These limit warnings that every message could cause.
@@ -80,7 +80,7 @@ type Core struct {
 	health model.PartHealth
 }
 
-// NewCore needs options that have their defaults.
+// NewCore returns the shared part of an adapter. Call WithDefaults on the options first.
 func NewCore(o Options, b Broker) *Core {
 	c := &Core{
 		options: o, broker: b, run: o.Identity + " " + rand.Text(), groups: map[string]string{},
@@ -94,14 +94,16 @@ func NewCore(o Options, b Broker) *Core {
 	return c
 }
 
-// RunOnce calls run with the Outages to report to. It fails if another call is still running.
+// RunExclusive calls run with the Outages to which it reports the connection's state. It returns an error if another
+// call is still running.
 func (c *Core) RunExclusive(r Receiver, run func(*Outages)) error {
 	if !c.running.CompareAndSwap(false, true) {
 		return errors.New("the bus is running already")
 	}
 	defer c.running.Store(false)
 	outages := NewOutages(r)
-	// A broker that hangs lets the first attempt fail only after seconds. Its peers must not time out meanwhile.
+	// If the broker hangs, the first attempt to connect fails only after seconds. Report an outage earlier, so that its
+	// workers do not time out.
 	slow := time.AfterFunc(c.options.BacklogAfter, outages.reportSlowConnect)
 	defer slow.Stop()
 	defer outages.End()

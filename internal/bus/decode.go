@@ -11,7 +11,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model/wire"
 )
 
-// shutdownForm is eventsource-py's to_dict form, followed by this service's keys.
+// shutdownJSON is a shutdown notification as JSON: the keys of eventsource-py's to_dict, followed by coordsvc's own.
 type shutdownJSON struct {
 	InstanceID           *string         `json:"instance_id"`
 	Intent               *model.Intent   `json:"intent"`
@@ -26,7 +26,7 @@ type shutdownJSON struct {
 	Transient            bool            `json:"transient,omitzero"`
 }
 
-// assignmentForm is the same for a work assignment.
+// assignmentJSON is a work assignment as JSON.
 type assignmentJSON struct {
 	TargetInstanceID *string  `json:"target_instance_id"`
 	Subscriptions    []string `json:"subscriptions"`
@@ -37,7 +37,7 @@ type assignmentJSON struct {
 	Group            *string  `json:"group,omitzero"`
 }
 
-// listForm is the assignment that carries the whole list of a worker that sends can_serve.
+// workListJSON is an assignment with the complete list of subscriptions for a worker that sends can_serve.
 type workListJSON struct {
 	assignmentJSON
 	TargetIncarnation string      `json:"target_incarnation"`
@@ -53,7 +53,8 @@ type grantJSON struct {
 	Config       jsontext.Value `json:"config,omitzero"`
 }
 
-// decodeForm reads a form and converts it. The error is a *model.InvalidError.
+// decodeJSON unmarshals a message into its JSON struct, and converts that to the model's type. The error is a
+// *model.InvalidError.
 func decodeJSON[Form, Message any](
 	data []byte, convert func(form *Form, wrong *wire.Fields, typos []string) Message,
 ) (none Message, _ error) {
@@ -89,7 +90,8 @@ func decodeAnyHeartbeat(data []byte) (model.Heartbeat, error) {
 	})
 }
 
-// DecodeShutdown reads a shutdown notification. A completion before its start is kept: it is a drain of no time.
+// DecodeShutdown decodes a shutdown notification. It accepts a deadline before the start, which means a drain of zero
+// length.
 func DecodeShutdown(data []byte) (model.Shutdown, error) {
 	return decodeJSON(data, func(n *shutdownJSON, f *wire.Fields, typos []string) model.Shutdown {
 		f.Require("/instance_id", n.InstanceID != nil)

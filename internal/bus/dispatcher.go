@@ -10,7 +10,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model"
 )
 
-// Live delivers the messages of one connection that the broker will not send again.
+// Dispatcher passes one connection's messages to the receiver. It is for messages that the broker does not redeliver.
 type Dispatcher struct {
 	core     *Core
 	receiver Receiver
@@ -18,7 +18,7 @@ type Dispatcher struct {
 	commits  *ShutdownQueue
 }
 
-// NewLive returns a Live that delivers no heartbeat until Run. It reports backlogs to outages.
+// NewDispatcher returns a Dispatcher, which starts to deliver when Run is called. It reports backlogs to outages.
 func (c *Core) NewDispatcher(r Receiver, outages *Outages) *Dispatcher {
 	warnings := &rate.Sometimes{Interval: time.Minute}
 	return &Dispatcher{core: c, receiver: r, commits: c.NewShutdownQueue(r), lanes: NewLanes(LaneOptions{
@@ -33,13 +33,14 @@ func (c *Core) NewDispatcher(r Receiver, outages *Outages) *Dispatcher {
 	})}
 }
 
-// Run delivers until ctx ends.
+// Run delivers messages until ctx ends.
 func (l *Dispatcher) Run(ctx context.Context) {
 	l.lanes.Run(ctx)
 	l.commits.Wait()
 }
 
-// Take queues an opened message. If the message is rejected, it calls refuse, now or later, which must not block.
+// Dispatch queues a message on which Open has been called. If the message is rejected, it calls refuse, now or later.
+// refuse must not block.
 func (l *Dispatcher) Dispatch(ctx context.Context, m *Message, refuse func(reason error)) {
 	done := func(err error) {
 		if isPoison(err) {

@@ -1,8 +1,8 @@
 // Package bus has the logic that all message buses share. amqpbus, redisbus and kafkabus adapt it to their brokers.
 //
-// Core reads and writes the three messages, bare or in an event of eventsource-py, and keeps health and counts. Every
-// adapter is built on it. RabbitMQ reports its own failures, so amqpbus manages its connections itself. Redis and Kafka
-// only implement Conn, and Checked detects their failures by probing.
+// Core encodes and decodes heartbeats, shutdown notifications and assignments, bare or in an event of eventsource-py,
+// and keeps health and counts. Every adapter is built on it. RabbitMQ reports its own failures, so amqpbus manages its
+// connections itself. Redis and Kafka only implement Conn, and ProbedBus detects their failures by probing.
 //
 // Invariants:
 //   - Heartbeats are never replayed. One process's heartbeats are delivered in order, and a newer heartbeat replaces a

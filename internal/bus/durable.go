@@ -10,14 +10,16 @@ import (
 )
 
 const (
-	// storeEvery is how often a position is stored without a shutdown notification. A broker may expire or lose it.
+	// savePositionEvery is how often the read position is saved even if no shutdown notification has arrived, because a
+	// broker may expire it.
 	savePositionEvery = 10 * time.Second
-	// commitWait is how long reading pauses for open commits. The position is stored only while there are none.
+	// drainWait is how long reading pauses for pending shutdown notifications. The position is saved only while none
+	// is pending.
 	drainWait = 100 * time.Millisecond
 )
 
-// readKept commits a source's shutdown notifications until ctx ends. Its failure makes the bus unready, but is no
-// outage: heartbeats still arrive, so crashes can be detected.
+// readDurable delivers a source's shutdown notifications until ctx ends. A failure makes the bus not ready, but does
+// not count as an outage, because heartbeats still arrive and crashes can be detected.
 func (b *ProbedBus) readDurable(ctx context.Context, r Receiver, conn Conn, source string) {
 	retry := b.newBackOff()
 	report := func(problem error) {
@@ -50,7 +52,7 @@ func (b *ProbedBus) readCursor(
 	var storeAt time.Time
 	var unstored error
 	for {
-		// An offer also ends with ctx, and is then not committed.
+		// Check ctx too, because its end aborts the pending notifications without storing them.
 		if !time.Now().Before(storeAt) && commits.DrainWithin(ctx, drainWait) && ctx.Err() == nil {
 			unstored = b.store(ctx, cursor)
 			storeAt = time.Now().Add(savePositionEvery)
@@ -82,7 +84,8 @@ func (b *ProbedBus) store(ctx context.Context, cursor Cursor) error {
 	return nil
 }
 
-// isShutdown opens a message only if it can be one. Conn.Live has parsed the others already.
+// isShutdown reports whether a message is a shutdown notification. It avoids parsing other messages, which Conn.Live
+// has handled already.
 func isShutdown(m *Message) bool {
 	if m.Topic != "" || mayHave(wire.WithoutByteOrderMark(m.Body), "intent") {
 		m.Open()

@@ -10,7 +10,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model/wire"
 )
 
-// EncodeHeartbeat writes a checked heartbeat. It omits the keys that the sender omitted.
+// EncodeHeartbeat encodes a validated heartbeat. It omits the keys that the sender omitted.
 func EncodeHeartbeat(h model.Heartbeat) []byte {
 	return encodeJSON(&wire.Heartbeat{
 		InstanceID:    &h.InstanceID,
@@ -28,8 +28,8 @@ func EncodeHeartbeat(h model.Heartbeat) []byte {
 	})
 }
 
-// EncodeShutdown writes a checked shutdown notification. The bus format has only a deadline, so a timeout is converted
-// to one.
+// EncodeShutdown encodes a validated shutdown notification. The bus format has only a deadline, so a timeout is
+// converted to one.
 func EncodeShutdown(n model.Shutdown) []byte {
 	if n.HasDrainTimeout {
 		n.ExpectedCompletionAt = n.InitiatedAt.Add(n.DrainTimeout)
@@ -45,7 +45,7 @@ func EncodeShutdown(n model.Shutdown) []byte {
 	})
 }
 
-// EncodeAssignment writes a checked work assignment.
+// EncodeAssignment encodes a validated work assignment.
 func EncodeAssignment(a model.Assignment) []byte {
 	form := assignmentJSON{
 		TargetInstanceID: &a.TargetInstanceID,
@@ -101,7 +101,8 @@ func pythonFloat(f float64) ([]byte, error) {
 	return text, err
 }
 
-// namedGroup omits the default, so that a reader of eventsource-py sees its own form.
+// groupUnlessDefault returns nil for the default group, so that the message has exactly the keys that eventsource-py
+// knows.
 func groupUnlessDefault(group string) *string {
 	return valueIf(group != "" && group != model.DefaultGroup, group)
 }

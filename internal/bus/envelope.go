@@ -21,7 +21,8 @@ type event struct {
 	Payload       jsontext.Value `json:"payload"`
 }
 
-// envelop wraps a bare message for a source of eventsource-py, whose consumers skip whatever has no event_type header.
+// wrapInEvent wraps a message in an eventsource-py event, because that library's consumers skip messages without an
+// event_type header.
 func wrapInEvent(bare *Message, source string, now time.Time) *Message {
 	e := event{
 		EventID: uuid.NewString(), EventType: strings.TrimPrefix(bare.Topic, model.TopicPrefix+"."),

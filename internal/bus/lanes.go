@@ -18,7 +18,8 @@ const (
 	overhead       = 1 << 10
 	// checksPerLimit is how often the backlog is measured within BacklogAfter.
 	checksPerLimit = 5
-	// floodAt is how often a waiting heartbeat must be replaced to count as a flood. No normal worker comes near it.
+	// floodThreshold is how often a queued heartbeat must be replaced by a newer one to count as a flood. No normal
+	// worker comes near it.
 	floodThreshold = 20
 )
 
@@ -31,12 +32,13 @@ type LaneOptions struct {
 	// they hardly wait any more.
 	BacklogAfter time.Duration
 	OnBacklog    func(behind bool)
-	// OnFlood is called when a sender's waiting message has been replaced floodAt times.
+	// OnFlood is called when a sender's waiting message has been replaced floodThreshold times.
 	OnFlood func(sender string)
 }
 
-// Lanes handles heartbeats and assignments concurrently, and those with the same key in order. The messages wait here
-// instead of in the broker, so that their delay is known, and is not mistaken for their senders' silence.
+// Lanes is a set of queues that handles heartbeats and assignments concurrently, and those with the same key in order.
+// Messages wait here instead of in the broker, so that their delay can be measured, and is not mistaken for their
+// senders' silence.
 type Lanes struct {
 	options LaneOptions
 	seed    maphash.Seed
@@ -53,7 +55,7 @@ type job struct {
 	// sender is set if that sender's next message replaces this one. replaced counts how often that has happened.
 	sender   string
 	replaced int
-	// queuedAt is when it got its place in the lane. pushedAt is when its newest message arrived.
+	// queuedAt is when the job was queued. pushedAt is when its message was last replaced.
 	queuedAt, pushedAt time.Time
 }
 
@@ -76,7 +78,7 @@ func (l *lane) waitingSince() (at time.Time, found bool) {
 	return l.jobs[0].queuedAt, true
 }
 
-// begin returns the first job or nil. That job changes no more.
+// begin returns the first job, or nil. From then on, newer messages cannot replace that job.
 func (l *lane) begin() *job {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -94,7 +96,7 @@ func (l *lane) dropFirst() {
 	l.jobs = l.jobs[1:]
 }
 
-// add queues a job, or puts it in the place of its sender's waiting one. It returns what it has replaced, if anything.
+// add queues a job, or replaces the queued job of the same sender. It returns the replaced job, if any.
 func (l *lane) add(j *job) (old job) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -131,8 +133,8 @@ func (l *Lanes) Push(ctx context.Context, key string, size int, handle func()) {
 	l.PushNewest(ctx, key, "", size, handle)
 }
 
-// PushNewest is Push for a message that makes its sender's earlier ones obsolete. It replaces one that still waits. So
-// a sender has at most one message waiting, however many it sends.
+// PushNewest is like Push, but replaces the sender's queued message, if there is one. So a sender has at most one
+// message waiting, however many it sends.
 func (l *Lanes) PushNewest(ctx context.Context, key, sender string, size int, handle func()) {
 	now := time.Now()
 	j := &job{
@@ -184,7 +186,8 @@ func (l *Lanes) work(ctx context.Context, own *lane) {
 	}
 }
 
-// watch reports when a backlog begins and ends. While the lanes are full, more messages wait unseen in the broker.
+// monitorBacklog reports when a backlog begins and ends. While the lanes are full, more messages wait unseen in the
+// broker.
 func (l *Lanes) monitorBacklog(ctx context.Context) {
 	every := max(l.options.BacklogAfter/checksPerLimit, time.Millisecond)
 	ticker := time.NewTicker(every)

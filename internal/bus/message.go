@@ -11,7 +11,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model/wire"
 )
 
-// MaxBody is the size of the largest message that is read, as over HTTP.
+// MaxBody is the maximum size of a message in bytes. It is the same as over HTTP.
 const MaxBody = 1 << 20
 
 // HeaderReplica has the process id of the replica that published a message. A worker's messages lack it.
@@ -19,7 +19,8 @@ const HeaderReplica = "coordsvc-replica"
 
 // Message is one message as a broker carries it.
 type Message struct {
-	// Topic is the reserved topic, or "" if only the body can tell.
+	// Topic is the reserved topic, which gives the kind of message. It is "" if the kind must be inferred from the
+	// body.
 	Topic string
 	// Source is the exchange, channel, stream or topic.
 	Source string
@@ -27,15 +28,15 @@ type Message struct {
 	RoutingKey string
 	// Sender is the user that the broker has validated, or "".
 	Sender string
-	// Key keeps one peer's outgoing messages in order.
+	// Key is the partition key, which keeps one worker's outgoing messages in order.
 	Key string
-	// Position finds an incoming message again in a stream or topic.
+	// Position is an incoming message's offset or ID in its stream or topic, for the log.
 	Position string
 	Headers  map[string]string
 	Body     []byte
 }
 
-// ReadHeaders sets the headers that matter in an incoming message. get returns "" for one that is absent.
+// ReadHeaders copies the headers that coordsvc uses from an incoming message. get returns "" for a missing header.
 func (m *Message) ReadHeaders(get func(name string) string) {
 	for _, name := range [...]string{HeaderReplica, headerTraceParent, "tracestate"} {
 		value := get(name)
@@ -49,8 +50,8 @@ func (m *Message) ReadHeaders(get func(name string) string) {
 	}
 }
 
-// Open takes an incoming message out of its envelope. If it has no Topic, its content decides. Topic stays "" for
-// anything but the three messages.
+// Open unwraps an incoming message from its event envelope, if it has one. If Topic is empty, it infers it from the
+// body. Topic stays "" unless the message is a heartbeat, shutdown notification or assignment.
 func (m *Message) Open() {
 	if len(m.Body) > MaxBody {
 		return
@@ -74,14 +75,14 @@ func (o *object) read(body []byte) bool {
 	return json.Unmarshal(body, o, jsontext.AllowDuplicateNames(true), jsontext.AllowInvalidUTF8(true)) == nil
 }
 
-// has treats null as absent.
+// has reports whether the key is present and not null.
 func (o object) has(key string) bool { return len(o[key]) > 0 && string(o[key]) != "null" }
 
-// mayHave is false if no object in a body has the key. It parses nothing.
+// mayHave is a quick test that returns false if the key appears nowhere in the body. It does not parse the JSON.
 func mayHave(body []byte, key string) bool { return bytes.Contains(body, []byte(`"`+key+`"`)) }
 
-// unwrap returns the message of an envelope, and a bare message as it is. An envelope is an event with keys of its own,
-// and the message under one of them.
+// unwrap returns the message inside an envelope, or the body itself if it is no envelope. An envelope is an
+// application's event that has the message under one of its keys.
 func unwrap(body []byte) []byte {
 	keys := [...]string{"payload", "data", "event_data", "message", "notification"}
 	if bytes.HasPrefix(body, []byte(`{"instance_id":"`)) || bytes.HasPrefix(body, []byte(`{"instance_id": "`)) {
@@ -117,7 +118,8 @@ func classify(body []byte) string {
 	return ""
 }
 
-// namesGroup reports whether a body has a group. The decoders cannot tell, because they fill in the default.
+// namesGroup reports whether a body has a "group" key. A decoded message cannot tell, because the decoders fill in the
+// default.
 func namesGroup(body []byte) bool {
 	var m object
 	return mayHave(body, "group") && m.read(body) && m.has("group")

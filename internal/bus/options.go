@@ -19,18 +19,20 @@ import (
 type Options struct {
 	// URL names the broker, with credentials. Each adapter documents its form.
 	URL string
-	// NewestURL is as in endpoint.Access.
+	// NewestURL returns the current URL, so that credentials can be rotated. See endpoint.Access.
 	NewestURL func() string
-	// TLS wins over the files that the URL names.
+	// TLS overrides the certificate files that the URL names.
 	TLS endpoint.TLSFiles
-	// Prefix is the exchange on RabbitMQ. Elsewhere it begins the names of the three topics (model.TopicPrefix).
+	// Prefix is the exchange's name on RabbitMQ, and the prefix of the three reserved topics on other brokers. The
+	// default is model.TopicPrefix.
 	Prefix   string
 	Bindings []Binding
-	// Cluster names what the replicas share in the broker ("coordsvc").
+	// Cluster is part of the names of the queues and consumer groups that the replicas share. The default is
+	// "coordsvc".
 	Cluster string
 	// Identity is this replica's name.
 	Identity string
-	// HeartbeatTimeout is how long a heartbeat may wait and still count (15 s).
+	// HeartbeatTimeout is how long a heartbeat may be queued before it is dropped. The default is 15 s.
 	HeartbeatTimeout time.Duration
 	// BacklogAfter is how long heartbeats may be held up before that counts as an outage (a third of HeartbeatTimeout).
 	BacklogAfter time.Duration
@@ -41,7 +43,7 @@ type Options struct {
 	RetryMin, RetryMax time.Duration
 	// ConfirmTimeout bounds the wait for the broker's confirmation (5 s).
 	ConfirmTimeout time.Duration
-	// Admit, if set, judges the sender of each heartbeat and shutdown notification.
+	// Admit authorises the sender of each heartbeat and shutdown notification. It may be nil.
 	Admit  Admit
 	Logger *slog.Logger
 	// Tracer records the messages that are part of a trace. It may be nil.
@@ -52,7 +54,7 @@ type Options struct {
 // Admit returns an error unless a broker's user may act for a worker.
 type Admit func(sender, group, instance string) error
 
-// WithDefaults fills in the defaults, and checks all but the URL.
+// WithDefaults fills in the defaults, and validates all options except the URL.
 func (o Options) WithDefaults() (Options, error) {
 	o.Prefix = cmp.Or(o.Prefix, model.TopicPrefix)
 	o.Cluster = cmp.Or(o.Cluster, "coordsvc")
@@ -92,7 +94,7 @@ func (o *Options) check() error {
 	return nil
 }
 
-// Access returns how to reach the broker.
+// Access returns the settings for connecting to the broker.
 func (o *Options) Access() endpoint.Access {
 	return endpoint.Access{URL: o.URL, NewestURL: o.NewestURL, TLS: o.TLS}
 }

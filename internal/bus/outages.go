@@ -6,26 +6,27 @@ import (
 	"sync"
 )
 
-// Outages calls a receiver's BusUp and BusDown in turn. The bus is up while messages are consumed, workers can publish,
-// and their heartbeats are in no backlog.
+// Outages tracks the state of a bus, and calls the receiver's BusUp or BusDown when it changes. The bus is up while
+// messages are consumed, workers can publish, and heartbeats have no backlog.
 type Outages struct {
 	receiver Receiver
 
 	mu sync.Mutex
 	// lost is why nothing is consumed, blocked why workers cannot publish, and behind why their heartbeats wait.
 	lost, blocked, behind error
-	// tried is true once there is something to report, and reported once the receiver knows a first state. up is the
-	// state that it knows, and ended stops the reports.
+	// tried is true once a connection was attempted, and reported once the receiver has been told a state. up is the
+	// last reported state. ended stops all reports.
 	tried, reported, up, ended bool
 }
 
-// faultFollower is a receiver that wants the later reasons of an outage too. The first is often only an EOF.
+// outageUpdateReceiver is a Receiver that wants each new error during an outage, because the first is often only an
+// EOF.
 type outageUpdateReceiver interface{ BusStillDown(reason error) }
 
-// NewOutages reports nothing until the first attempt to connect has ended.
+// NewOutages returns an Outages that reports nothing until the first attempt to connect has ended.
 func NewOutages(r Receiver) *Outages { return &Outages{receiver: r, lost: ErrNotYet} }
 
-// Consuming reports that a connection works.
+// Connected reports that a connection works.
 func (o *Outages) Connected() {
 	o.updateAndReport(func() {
 		o.tried = true
@@ -34,7 +35,7 @@ func (o *Outages) Connected() {
 	})
 }
 
-// Gone reports that a connection has ended, or an attempt has failed.
+// Disconnected reports that a connection has ended, or an attempt has failed.
 func (o *Outages) Disconnected(reason error) {
 	o.updateAndReport(func() {
 		o.tried = true
@@ -45,7 +46,7 @@ func (o *Outages) Disconnected(reason error) {
 // Blocked reports why the broker blocks publishers, or nil when the block has ended.
 func (o *Outages) Blocked(reason error) { o.updateAndReport(func() { o.blocked = reason }) }
 
-// End stops the reports, because a stop is no outage.
+// End stops the reports, so that a shutdown is not reported as an outage.
 func (o *Outages) End() { o.updateAndReport(func() { o.ended = true }) }
 
 // reportSlowConnect reports an outage if the first attempt to connect is still running.

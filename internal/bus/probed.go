@@ -21,26 +21,28 @@ const (
 	maxBatch = 512
 )
 
-// Checked is the Adapter for a broker that does not report its troubles. It calls Conn.Check again and again. A failed
-// check is an outage, so an outage is known within half of the shortest heartbeat timeout.
+// ProbedBus is the Adapter for brokers that do not report their own failures. It calls Conn.Check periodically, and
+// treats a failed check as an outage. So an outage is known within half of the shortest heartbeat timeout.
 type ProbedBus struct {
 	*Core
 
 	dial Dial
-	// kept has the streams or topics that may have shutdown notifications.
+	// durableSources lists the streams or topics that may have shutdown notifications, and so are read from a stored
+	// position.
 	durableSources []string
-	// eachSecond limits the warnings about poison.
+	// eachSecond limits the warnings about invalid messages.
 	eachSecond rate.Sometimes
 
 	mu sync.Mutex
 	// conn is nil during an outage, and lost is its cause.
 	conn Conn
 	lost error
-	// unread has the reason for each kept source that cannot be read.
+	// unread has the error of each durable source that cannot be read.
 	unread map[string]error
 }
 
-// NewChecked needs options that have their defaults. kind is also the messaging system of its spans.
+// NewProbedBus returns a bus that is not connected yet. Call WithDefaults on the options first. kind names the broker
+// in health reports and spans.
 func NewProbedBus(o Options, kind string, broker *endpoint.URL, dial Dial) (*ProbedBus, error) {
 	for _, b := range o.Bindings {
 		if o.Topics()[b.Source] != "" {
@@ -139,7 +141,8 @@ func (b *ProbedBus) take(ctx context.Context, live *Dispatcher, m *Message, kept
 	}
 }
 
-// refuse logs an unreadable message. Redis and Kafka need no dead-letter queue, because the message stays in their log.
+// logInvalid logs an unreadable message. Redis and Kafka need no dead-letter queue, because the message stays in their
+// log.
 func (b *ProbedBus) logInvalid(m *Message, reason error) {
 	if m.Position == "" {
 		b.Counts.PoisonLost.Add(1)

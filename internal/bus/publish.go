@@ -8,7 +8,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model"
 )
 
-// PublishHeartbeat implements ports.Bus. The adapter takes the messages from Heartbeats.
+// PublishHeartbeat implements ports.Bus. It only queues the heartbeat, and the adapter reads the queue from Heartbeats.
 func (c *Core) PublishHeartbeat(ctx context.Context, hb model.Heartbeat) {
 	if !c.broker.CanSend() {
 		c.Counts.Dropped.Add(1)
@@ -25,10 +25,10 @@ func (c *Core) PublishHeartbeat(ctx context.Context, hb model.Heartbeat) {
 	}
 }
 
-// Heartbeats has the messages that wait to be published.
+// Heartbeats returns the queue of heartbeats that wait to be published.
 func (c *Core) Heartbeats() <-chan *Message { return c.heartbeats }
 
-// DropHeartbeats discards those that the last connection left. Call it before a new one takes heartbeats.
+// DropHeartbeats discards the queued heartbeats. Call it after a reconnect, so that old heartbeats are not published.
 func (c *Core) DropHeartbeats() {
 	for {
 		select {
@@ -57,7 +57,8 @@ func (c *Core) PublishAssignment(ctx context.Context, a model.Assignment) error 
 	return nil
 }
 
-// publish tries every message, because a worker listens to only one of their sources.
+// publish sends all messages, even if some fail. They are copies for different destinations, and a worker listens to
+// only one of those.
 func (c *Core) publish(ctx context.Context, messages []*Message) error {
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
@@ -77,7 +78,8 @@ func (c *Core) publish(ctx context.Context, messages []*Message) error {
 	return errors.Join(failures...)
 }
 
-// outgoing returns the message for the reserved topic, and an event for each source that the peer's group replies to.
+// outgoing returns the copies of a message to publish: one for the reserved topic, and an event for each of the group's
+// bindings that has Replies set.
 func (c *Core) outgoing(topic string, peer model.PeerKey, body []byte) []*Message {
 	messages := []*Message{{
 		Topic: topic, Source: c.broker.SourceOf(topic), Key: peer.InstanceID, Body: body, Headers: map[string]string{},

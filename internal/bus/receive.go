@@ -25,7 +25,7 @@ func isPoison(err error) bool {
 		errors.Is(err, errTooLarge) || errors.Is(err, errSender)
 }
 
-// isTemporary reports whether a failure is temporary.
+// isTemporary reports whether a failed delivery should be retried.
 func isTemporary(err error) bool {
 	return errors.Is(err, model.ErrUnavailable) ||
 		errors.Is(err, context.Canceled) || errors.Is(err, context.DeadlineExceeded)
@@ -49,7 +49,7 @@ func (m incoming) instanceID() string {
 	return m.assignment.TargetInstanceID
 }
 
-// decode reads a bare message. It belongs to group, unless it names one.
+// decode decodes an unwrapped message. It belongs to group, unless it names another.
 func decode(topic string, body []byte, group string) (incoming, error) {
 	var m incoming
 	var named *string
@@ -92,8 +92,8 @@ func (c *Core) Ignore(m *Message) {
 	})
 }
 
-// isEcho recognises and counts this replica's own messages. If senders are judged, those of an earlier leader count
-// too: they name no sender, and the store has them already.
+// isEcho reports whether this replica published a message itself, and counts it if so. If senders are authorised, it
+// also returns true for an earlier leader's messages, which have no sender and are already stored.
 func (c *Core) isEcho(m *Message) bool {
 	replica := m.Headers[HeaderReplica]
 	own := replica == c.run || replica != "" && c.options.Admit != nil
@@ -103,7 +103,7 @@ func (c *Core) isEcho(m *Message) bool {
 	return own
 }
 
-// read decodes a message that was opened.
+// read decodes a message on which Open has been called.
 func (c *Core) read(m *Message) (incoming, error) {
 	c.Counts.Consumed.Add(1)
 	if len(m.Body) > MaxBody {
@@ -125,7 +125,7 @@ func (c *Core) groupOf(m *Message) string {
 	return group
 }
 
-// noteRefusal tells the receiver of an invalid message, if its sender may speak for the worker that it names.
+// reportInvalid tells the receiver about an invalid message, if its sender is authorised for the worker that it names.
 func (c *Core) reportInvalid(ctx context.Context, r Receiver, m *Message, err error) {
 	kinds := map[string]model.MessageKind{
 		model.TopicHeartbeat: model.MessageHeartbeat, model.TopicShutdown: model.MessageShutdown,
@@ -141,7 +141,8 @@ func (c *Core) reportInvalid(ctx context.Context, r Receiver, m *Message, err er
 	}
 }
 
-// admit skips assignments, because the service only logs them.
+// admit checks that a message's sender is authorised for its worker. It skips assignments, because the service only
+// logs them.
 func (c *Core) admit(m *Message, in incoming) (err error) {
 	switch {
 	case in.heartbeat != nil:

@@ -8,7 +8,8 @@ import (
 	"github.com/cenkalti/backoff/v5"
 )
 
-// Pause waits for half to the whole of d, so that replicas do not all come at once. It returns false if ctx has ended.
+// SleepWithJitter waits for a random time between d/2 and d, so that replicas do not retry together. It returns false
+// if ctx has ended.
 func SleepWithJitter(ctx context.Context, d time.Duration) bool {
 	timer := time.NewTimer(d/2 + rand.N(d/2+1)) //nolint:gosec // a pause, no secret
 	defer timer.Stop()
@@ -19,15 +20,15 @@ func SleepWithJitter(ctx context.Context, d time.Duration) bool {
 	return ctx.Err() == nil
 }
 
-// retries returns waits that double from RetryMin to RetryMax.
+// newBackOff returns a backoff that doubles from RetryMin to RetryMax.
 func (c *Core) newBackOff() *backoff.ExponentialBackOff {
 	return &backoff.ExponentialBackOff{
 		InitialInterval: c.options.RetryMin, MaxInterval: c.options.RetryMax, Multiplier: 2,
 	}
 }
 
-// Reconnect calls connect until ctx ends. Each call lasts as long as its connection, and ended gets its error. The
-// pauses between grow, and are short again after a connection that lasted.
+// Reconnect calls connect repeatedly until ctx ends. Each call blocks as long as its connection lasts, and its error is
+// passed to ended. The delay between calls grows, and is reset after a connection that lasted.
 func (c *Core) Reconnect(
 	ctx context.Context, connect func(context.Context) (worked bool, err error), ended func(error),
 ) {
@@ -50,8 +51,8 @@ func (c *Core) Reconnect(
 	ended(ErrStopped)
 }
 
-// Await returns the result of a call, or the cause of ctx's end. Clients of brokers do not always heed their context,
-// so the call may go on until its connection is closed.
+// Await runs call, and returns its result or ctx's error, whichever comes first. Broker clients do not always respect
+// their context, so the call may continue until its connection is closed.
 func Await(ctx context.Context, call func() error) error {
 	response := make(chan error, 1)
 	go func() { response <- call() }()

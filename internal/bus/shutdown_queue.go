@@ -8,11 +8,11 @@ import (
 	"golang.org/x/sync/semaphore"
 )
 
-// maxCommits bounds the shutdown notifications of one reader that are not committed yet.
+// maxPendingShutdowns limits the shutdown notifications of one reader that are not stored yet.
 const maxPendingShutdowns = 10_000
 
-// Commits retries shutdown notifications until the receiver has committed or rejected them. One worker's notifications
-// keep their order, and never delay another worker's.
+// ShutdownQueue delivers shutdown notifications, and retries each until the receiver has stored or rejected it. One
+// worker's notifications keep their order, and never delay another worker's.
 type ShutdownQueue struct {
 	core     *Core
 	receiver Receiver
@@ -23,7 +23,7 @@ type ShutdownQueue struct {
 	last map[string]chan struct{}
 }
 
-// NewCommits returns an empty Commits.
+// NewShutdownQueue returns an empty queue that delivers to r.
 func (c *Core) NewShutdownQueue(r Receiver) *ShutdownQueue {
 	return &ShutdownQueue{
 		core:     c,
@@ -33,8 +33,8 @@ func (c *Core) NewShutdownQueue(r Receiver) *ShutdownQueue {
 	}
 }
 
-// Take starts to deliver an opened message. done gets nil, or the reason for a rejection. It is not called after ctx
-// has ended.
+// Enqueue starts to deliver a message on which Open has been called. done receives nil, or the reason for a rejection.
+// It is not called after ctx has ended.
 func (c *ShutdownQueue) Enqueue(ctx context.Context, m *Message, done func(refusal error)) {
 	if c.core.isEcho(m) {
 		done(nil)
@@ -95,7 +95,7 @@ func (c *ShutdownQueue) offer(ctx context.Context, m *Message, in incoming) erro
 	return context.Cause(ctx)
 }
 
-// EndWithin reports whether all pending notifications are done within a time.
+// DrainWithin waits up to d for all pending notifications, and reports whether they are done.
 func (c *ShutdownQueue) DrainWithin(ctx context.Context, d time.Duration) bool {
 	ctx, cancel := context.WithTimeout(ctx, d)
 	defer cancel()

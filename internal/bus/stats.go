@@ -10,7 +10,7 @@ type Stats struct {
 	// Consumed counts the messages from others, and Own those from this replica. Unrecognised counts those of no known
 	// kind.
 	Consumed, Own, Unrecognised uint64
-	// Poison counts the rejected messages that the broker keeps, and PoisonLost those that were dropped.
+	// Poison counts the invalid messages that the broker keeps for inspection, and PoisonLost those that were dropped.
 	Poison, PoisonLost uint64
 	// Dropped counts the heartbeats that could not be published at once, or that waited too long to be delivered.
 	Dropped uint64
@@ -18,13 +18,13 @@ type Stats struct {
 	ConnectionsLost uint64
 }
 
-// Counts are the counters behind Stats.
+// Counts holds the atomic counters from which Stats is made.
 type Counts struct {
 	Published, Confirmed, Refused, Consumed, Own               atomic.Uint64
 	Unrecognised, Poison, PoisonLost, Dropped, ConnectionsLost atomic.Uint64
 }
 
-// Stats reads the counters.
+// Stats returns a snapshot of the counters.
 func (c *Core) Stats() Stats {
 	n := &c.Counts
 	return Stats{

@@ -14,7 +14,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model"
 )
 
-// The replica ids with which ListOffsets can ask.
+// The special replica IDs for Kafka's ListOffsets request.
 const (
 	asConsumer = -1
 	// asDebugger gets the log's end, with the records that are not replicated yet. While a follower is dead and still
@@ -33,18 +33,19 @@ type conn struct {
 
 	client *kgo.Client
 	admin  *kadm.Client
-	// topics has the reserved topics by their names here.
+	// topics maps Kafka's topic names to the reserved topics.
 	topics map[string]string
 	// layout and minInSync are those at the time of connecting.
 	layout    topicsMetadata
 	minInSync map[string]int
-	// checkAs is the replica id that the broker accepts.
+	// checkAs is the replica ID that Check uses in ListOffsets: asDebugger if the broker accepts it.
 	checkAs int32
-	// read has the offset that Live hands over next.
+	// read has the next offset that Live will deliver, for each partition.
 	read bus.Progress[partition, int64]
 }
 
-// begin starts to read at the ends. It asks for them itself, because the client would do so only some time later.
+// startAtEndOffsets makes the client consume from the current end offsets. It fetches them itself, because the client
+// would do so only some time later.
 func (c *conn) startAtEndOffsets(ctx context.Context) error {
 	if err := c.ensureTopics(ctx); err != nil {
 		return err
@@ -66,7 +67,7 @@ func (c *conn) startAtEndOffsets(ctx context.Context) error {
 	return nil
 }
 
-// ends returns the end offsets of the topics that Live reads.
+// endOffsets returns the end offsets of the topics that Live reads.
 func (c *conn) endOffsets(ctx context.Context, replicaID int32) (map[partition]int64, error) {
 	request := kmsg.NewPtrListOffsetsRequest()
 	request.ReplicaID = replicaID

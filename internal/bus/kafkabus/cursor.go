@@ -17,7 +17,8 @@ import (
 
 const (
 	readWait = 2 * time.Second
-	// noEpoch goes with every offset, because kadm.Offsets keeps an older offset that has a higher leader epoch.
+	// noEpoch is the leader epoch that we store with every offset. A real one could make kadm.Offsets keep an older
+	// offset.
 	noEpoch    = -1
 	notePrefix = "topic id "
 )
@@ -72,7 +73,8 @@ func (c *conn) position(ctx context.Context, topic string) (kadm.Offsets, error)
 	return at, nil
 }
 
-// firstPosition is one timeout back, or the start of a transaction that is still open.
+// firstPosition returns the offsets for a topic without a stored position: one heartbeat timeout ago, or the start of a
+// transaction that is still open.
 func (c *conn) firstPosition(ctx context.Context, topic string) (kadm.Offsets, error) {
 	stable, err := c.admin.ListCommittedOffsets(ctx, topic)
 	if err := cmp.Or(err, stable.Error()); err != nil {
@@ -88,19 +90,20 @@ func (c *conn) firstPosition(ctx context.Context, topic string) (kadm.Offsets, e
 	return at, cmp.Or(err, recent.Error())
 }
 
-// topicNote returns the metadata that is stored with each offset. It identifies the topic, because Kafka accepts a
+// offsetMetadata returns the metadata that is stored with each offset. It identifies the topic, because Kafka accepts a
 // commit for a topic that was recreated meanwhile.
 func (c *conn) offsetMetadata(topic string) string {
 	return fmt.Sprintf("%s%x", notePrefix, c.layout[topic].TopicID)
 }
 
-// predatesTopic reports whether an offset belongs to an earlier topic of its name. One that an operator has set has no
-// note, and counts.
+// predatesTopic reports whether an offset was stored for a deleted topic of the same name. An offset without metadata
+// was set by an operator, and is valid.
 func (c *conn) predatesTopic(stored kadm.Offset) bool {
 	return strings.HasPrefix(stored.Metadata, notePrefix) && stored.Metadata != c.offsetMetadata(stored.Topic)
 }
 
-// storedOffsets waits for the group's coordinator. A broker needs a moment for it after a start, or at its first use.
+// storedOffsets fetches the consumer group's offsets. It retries while the group coordinator is not available, as after
+// a broker's start.
 func (c *conn) storedOffsets(ctx context.Context) (kadm.OffsetResponses, error) {
 	for tries := 20; ; tries-- {
 		stored, err := c.admin.FetchOffsets(ctx, c.options.ConsumerGroup())

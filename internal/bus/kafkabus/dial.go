@@ -99,7 +99,7 @@ func (k *cluster) credentials() (user, password string) { return k.options.Acces
 
 const knownLogins = "coordsvc has only PLAIN and SCRAM, and neither OAuth nor the IAM that MSK Serverless needs"
 
-// explain adds advice to a broker's error.
+// explainError adds advice to a broker's error.
 func explainError(err error) error {
 	switch {
 	case errors.Is(err, kerr.UnsupportedSaslMechanism):
@@ -112,7 +112,7 @@ func explainError(err error) error {
 	return err
 }
 
-// newClient returns a client that hardly retries, because every failure must show as an outage.
+// newClient returns a Kafka client with minimal retries, so that every failure shows up as an outage.
 func (k *cluster) newClient(more ...kgo.Opt) (*kgo.Client, error) {
 	options := []kgo.Opt{
 		kgo.SeedBrokers(k.url.Addresses("9092")...), kgo.Dialer(k.dialer), kgo.ClientID("coordsvc"),

@@ -22,7 +22,7 @@ const (
 	keepOthers    = 10 * time.Minute
 )
 
-// layout has the topics by name.
+// topicsMetadata holds Kafka's metadata for each topic, by name.
 type topicsMetadata map[string]kmsg.MetadataResponseTopic
 
 // describe fetches the topics' metadata, bypassing the client's cache. If create is true, a broker that creates topics
@@ -46,7 +46,7 @@ func (c *conn) describe(ctx context.Context, create bool, names ...string) (topi
 	return topics, nil
 }
 
-// findTopics creates those that are missing, and waits until workers can write to them.
+// ensureTopics creates the missing topics, and waits until workers can write to them.
 func (c *conn) ensureTopics(ctx context.Context) error {
 	names := slices.AppendSeq(c.options.BoundSources(), maps.Keys(c.topics))
 	topics, err := c.describe(ctx, false, names...)
@@ -74,7 +74,8 @@ func (c *conn) ensureTopics(ctx context.Context) error {
 	return topics.check(c.minInSync)
 }
 
-// create leaves an application's topic to the broker's own policy, as that application's first message would.
+// create creates one of coordsvc's topics. An application's topic is created only if the broker creates topics on first
+// use.
 func (c *conn) create(ctx context.Context, name string) error {
 	if c.topics[name] == "" {
 		_, err := c.describe(ctx, true, name)
@@ -126,7 +127,8 @@ func (l topicsMetadata) check(minInSync map[string]int) error {
 	return nil
 }
 
-// checkTopics also fails if the readers would miss records. They follow neither a recreated topic nor a new partition.
+// checkTopics returns an error if a topic is not writable, has been recreated, or has a new partition. The readers
+// would miss records in the last two cases.
 func (c *conn) checkTopics(ctx context.Context) error {
 	topics, err := c.describe(ctx, false, slices.Collect(maps.Keys(c.layout))...)
 	if err != nil {

@@ -18,29 +18,31 @@ import (
 	"github.com/coordsvc/coordsvc/internal/transport/throttle"
 )
 
-// maxShutdowns is about how many entries the reserved stream keeps.
+// maxShutdowns is the approximate length to which the stream of shutdown notifications is trimmed.
 const maxShutdowns = 100_000
 
 // conn implements bus.Conn.
 type conn struct {
 	options bus.Options
-	// topics has the reserved topics by their names here.
+	// topics maps the Redis names of channels and streams to the reserved topics.
 	topics   map[string]string
 	client   redis.UniversalClient
 	channels *redis.PubSub
 	// starts has each bound stream's last id at the time of connecting.
 	starts map[string]string
-	// read has the last id that Live has handed over of each bound stream. probes has the probes that it has seen.
+	// read has the last ID that Live has delivered from each bound stream. probes has the probe messages that it has
+	// received.
 	read   bus.Progress[string, string]
 	probes bus.Progress[string, string]
-	// id tells this connection's probes from those of other clusters.
+	// id distinguishes this connection's probe messages from those of other clusters.
 	id string
 }
 
-// probeChannel has a colon, so that a listener to the pattern "PREFIX.*" gets no probes.
+// probeChannel returns the channel for probe messages. Its name has a colon, so that subscribers to the pattern
+// "PREFIX.*" do not receive them.
 func (c *conn) probeChannel() string { return c.options.Prefix + ":probe" }
 
-// begin subscribes, and finds the ends of the bound streams.
+// subscribe subscribes to the channels, and records the last ID of each bound stream.
 func (c *conn) subscribe(ctx context.Context) error {
 	c.id = rand.Text()
 	names := append(slices.Sorted(maps.Keys(c.topics)), c.probeChannel())
@@ -92,7 +94,8 @@ func (c *conn) Live(ctx context.Context, take func(m *bus.Message, kept bool)) e
 	return readers.Wait()
 }
 
-// readChannels does not use PubSub.Channel, which reconnects in silence, and drops messages when it is full.
+// readChannels delivers the messages of the subscribed channels. It avoids PubSub.Channel, which reconnects silently
+// and drops messages when it is full.
 func (c *conn) readChannels(ctx context.Context, take func(m *bus.Message, kept bool)) error {
 	for {
 		got, err := c.channels.ReceiveMessage(ctx)
@@ -137,13 +140,15 @@ func (c *conn) publish(ctx context.Context, messages []*bus.Message) error {
 	return err
 }
 
-// Check implements bus.Conn. Any other "try again", such as BUSY or LOADING, refuses the workers' heartbeats too.
+// Check implements bus.Conn. Temporary errors such as BUSY or LOADING count as failures, because workers' heartbeats
+// get them too.
 func (c *conn) Check(ctx context.Context) error {
 	return throttle.Call(ctx, redisdial.IsBusy, func() error { return c.check(ctx) })
 }
 
 func (c *conn) check(ctx context.Context) error {
-	// A full Redis still carries heartbeats on channels. A replica does too, but not those that its master misses.
+	// Only READONLY matters here. A full Redis still carries heartbeats on channels, but a replica would miss those
+	// that never reach it.
 	if err := c.probeWrite(ctx, c.options.Prefix+".probe"); redis.IsReadOnlyError(err) {
 		return fmt.Errorf("this Redis is a replica, and no master: %w", err)
 	}
@@ -167,7 +172,8 @@ func (c *conn) check(ctx context.Context) error {
 	return c.probes.Await(ctx, c.id, func(seen string) bool { return seen == probe })
 }
 
-// probeWrite writes nothing, but is refused like a worker's XADD: OOM, READONLY, MISCONF, NOREPLICAS or CLUSTERDOWN.
+// probeWrite sends a write that has no effect, to find out whether Redis would reject a worker's XADD with OOM,
+// READONLY, MISCONF, NOREPLICAS or CLUSTERDOWN.
 func (c *conn) probeWrite(ctx context.Context, key string) error {
 	err := c.client.XAdd(ctx, &redis.XAddArgs{Stream: key, NoMkStream: true, Values: []string{"probe", ""}}).Err()
 	if errors.Is(err, redis.Nil) {

@@ -15,7 +15,7 @@ type server struct {
 	options bus.Options
 }
 
-// New returns a bus that is not connected yet. redisdial.Parse has the forms of its URL.
+// New returns a bus that is not connected yet. See redisdial.Parse for the URL's syntax.
 func New(o bus.Options) (*bus.ProbedBus, error) {
 	o, err := o.WithDefaults()
 	if err != nil {

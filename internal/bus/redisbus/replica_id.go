@@ -9,10 +9,12 @@ import (
 	"github.com/coordsvc/coordsvc/internal/bus"
 )
 
-// A Redis channel has no headers, so a replica puts its process id into the first key of its messages' bodies.
+// replicaIDPrefix begins the body of each message that a replica publishes on a channel. Channels have no headers, so
+// the replica's process ID goes into the first JSON key.
 const replicaIDPrefix = `{"coordsvc_replica":`
 
-// marked returns the body of an outgoing message, which is a JSON object with at least one key.
+// bodyWithReplicaID returns an outgoing message's body with the replica's process ID inserted. The body must be a JSON
+// object with at least one key.
 func bodyWithReplicaID(m *bus.Message) []byte {
 	body, _ := jsontext.AppendQuote([]byte(replicaIDPrefix), m.Headers[bus.HeaderReplica]) // an identity is valid UTF-8
 	body = append(body, ',')

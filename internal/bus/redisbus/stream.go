@@ -40,7 +40,7 @@ func (c *conn) lastID(ctx context.Context, stream string) (string, error) {
 	return last[0].ID, nil
 }
 
-// compareIDs compares the ids of two entries. Their two numbers have no leading zeros.
+// compareIDs compares two stream entry IDs, whose numbers have no leading zeros.
 func compareIDs(a, b string) int {
 	aTime, aCount, _ := strings.Cut(a, "-")
 	bTime, bCount, _ := strings.Cut(b, "-")
@@ -63,7 +63,7 @@ func (c *conn) Open(ctx context.Context, stream string) (bus.Cursor, error) {
 	return &cursor{conn: c, stream: stream, id: recent}, err
 }
 
-// idsOfNow returns the ids of the server's next second, and of one heartbeat timeout ago.
+// idsAroundNow returns the stream IDs for one second from now and for one heartbeat timeout ago, by the server's clock.
 func (c *conn) idsAroundNow(ctx context.Context) (future, recent string, err error) {
 	now, err := c.client.Time(ctx).Result()
 	idAt := func(d time.Duration) string { return fmt.Sprintf("%d-0", now.Add(d).UnixMilli()) }
@@ -103,8 +103,8 @@ func (c *cursor) Next(ctx context.Context) (messages []*bus.Message, err error) 
 	return messages, nil
 }
 
-// leaveFuture moves back a position that new entries will not reach. That happens if a stream is lost, and its
-// successor's clock is behind.
+// rewindIfInFuture moves the cursor back if its position is ahead of the server's clock, where it would miss new
+// entries. That happens after a failover to a server whose clock is behind.
 func (c *cursor) rewindIfInFuture(ctx context.Context) error {
 	future, recent, err := c.conn.idsAroundNow(ctx)
 	if err != nil || compareIDs(c.id, future) < 0 {
