@@ -29,13 +29,14 @@ const (
 	envDrainOnRebalance   = "COORDSVC_AGENT_DRAIN_ON_REBALANCE"
 )
 
-// As env(1), nohup(1) and shells have them: the agent's own failures must not be taken for the child's.
+// The exit codes of env(1), nohup(1) and shells for a command that cannot be run. They keep the agent's own failures
+// apart from the child's.
 const (
 	exitNotExecutable = 126
 	exitNotFound      = 127
 )
 
-// agentFlags are those of the agent.
+// agentFlags holds the flags of `coordsvc agent`.
 type agentFlags struct {
 	server, logLevel   string
 	labels             []string
@@ -135,7 +136,7 @@ The agent exits with the program's exit code.`,
 }
 
 func (f *agentFlags) run(cmd *cobra.Command, s *streams, args []string) error {
-	// The program must not wait for memory that the agent could do without.
+	// Keep the agent's heap small, so that it leaves memory to the program.
 	debug.SetGCPercent(25)
 	o := &f.options
 	if err := f.fill(s, args); err != nil {
@@ -165,7 +166,7 @@ func (f *agentFlags) run(cmd *cobra.Command, s *streams, args []string) error {
 	return nil
 }
 
-// fill turns flags and environment into options.
+// fill builds the agent's options from the flags and the environment.
 func (f *agentFlags) fill(s *streams, args []string) error {
 	o := &f.options
 	o.Worker.Servers = serverList(s, f.server)

@@ -43,7 +43,7 @@ func (f *agentFlags) fillList() (err error) {
 	return err
 }
 
-// signalOf takes a name with or without SIG, in any case, or a number. It returns 0 for none.
+// parseSignal parses a signal's number or name, in any case and with or without SIG. It returns 0 for none.
 func parseSignal(flag, typed string) (syscall.Signal, error) {
 	name := strings.ToUpper(strings.TrimSpace(typed))
 	if name == "" {

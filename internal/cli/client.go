@@ -35,8 +35,8 @@ type clientFlags struct {
 	server  string
 	// tokenFile has the bearer token. Without it, the token comes from the environment.
 	tokenFile string
-	// caFile vouches for an https:// server. holds is the certificate that the server itself has, where it is
-	// on this machine.
+	// caFile has the CA certificates for an https:// server. holds is the server's own certificate file, which is
+	// pinned when the server runs on this machine.
 	caFile, holds string
 	timeout       time.Duration
 	retries       int
@@ -65,7 +65,7 @@ func (f *clientFlags) registerTrust(cmd *cobra.Command) {
 		"PEM file of the CAs that verify an https:// server ["+envCAFile+"] (default the system's)")
 }
 
-// transport verifies servers with the CAs of the flags.
+// transport returns an HTTP transport that trusts the CAs that the flags name.
 func (f *clientFlags) transport() (certs.Transport, error) {
 	roots, err := certs.OpenAuthorities(cmp.Or(f.caFile, f.streams.getenv(envCAFile)))
 	if err != nil {
@@ -133,14 +133,14 @@ func (r *apiError) Error() string {
 	return b.String()
 }
 
-// again reports whether a repeat may succeed.
+// retryable reports whether a retry may succeed.
 func (r *apiError) retryable() bool {
 	return r.status == http.StatusTooManyRequests || r.status == http.StatusBadGateway ||
 		r.status == http.StatusServiceUnavailable || r.status == http.StatusGatewayTimeout
 }
 
-// call makes one call, with repeats while that can help. The messages may be repeated safely: a heartbeat is a
-// state, and a second shutdown notification joins the first one's drain.
+// call sends one request, and retries it after temporary errors. Workers' messages are safe to repeat: a heartbeat is
+// idempotent, and a second shutdown notification is merged into the first.
 func (f *clientFlags) call(ctx context.Context, method, path string, body any) ([]byte, error) {
 	return f.send(ctx, request{method: method, path: path, body: body})
 }
@@ -184,7 +184,7 @@ func readAPIError(status int, response []byte) *apiError {
 	return r
 }
 
-// classify gives an error its exit code.
+// classify wraps an error with the exit code that it should cause.
 func classify(servers []string, err error) error {
 	var refused *apiError
 	switch {

@@ -36,10 +36,10 @@ type request struct {
 	method, path, accept string
 	// body is sent as JSON, unless it is nil.
 	body any
-	// checkWith is set if a repeat would act twice. Such a request is repeated only if it cannot have arrived. It is
-	// the command that shows the outcome.
+	// checkWith marks a request that is not idempotent, and is retried only if it cannot have arrived. Its value is the
+	// command with which the user can check the outcome.
 	checkWith string
-	// silence is how long a response's body may pause. The default is one replica's share of --timeout.
+	// idleTimeout is how long the response's body may stall. The default is one replica's share of --timeout.
 	idleTimeout time.Duration
 }
 
@@ -93,7 +93,7 @@ func (c *connection) retry(ctx context.Context, r request, read func(io.Reader) 
 	return classify(c.servers, err)
 }
 
-// inTurn begins with the replica that answered last.
+// tryReplicas tries each replica once, beginning with the one that responded last.
 func (c *connection) tryReplicas(ctx context.Context, r request, read func(io.Reader) error) (err error) {
 	for range c.servers {
 		err = c.attempt(ctx, c.servers[c.flags.current%len(c.servers)], r, read)
@@ -128,7 +128,7 @@ func mayHaveArrived(err error) bool {
 	return !is || failed.Op != "dial"
 }
 
-// watchedBody puts a timer off whenever it receives something.
+// idleTimeoutReader reads a response's body, and fires its timer if a read takes too long.
 type idleTimeoutReader struct {
 	io.Reader
 
@@ -166,6 +166,7 @@ func (c *connection) attempt(ctx context.Context, server string, r request, read
 	if seconds, err := strconv.Atoi(resp.Header.Get("Retry-After")); err == nil && seconds > 0 {
 		deadline, limited := ctx.Deadline()
 		tooLong := limited && time.Until(deadline).Seconds() < float64(seconds)
+		// Otherwise the user would see a timeout instead of the rate limit.
 		if tooLong && refused.status == http.StatusTooManyRequests {
 			return backoff.Permanent(refused)
 		}

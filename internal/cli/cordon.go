@@ -47,7 +47,8 @@ worker keeps any subscription that no other worker can take.`,
 	return cmd
 }
 
-// isEmptied also waits for the successors, because a script goes on to the next worker.
+// checkEmptied returns nil once a cordoned worker has no subscriptions and they all run elsewhere, because a script
+// goes on to the next worker then.
 func checkEmptied(ctx context.Context, client *clientFlags, before *rest.Peer) error {
 	id := before.InstanceID
 	p, err := get[rest.Peer](ctx, client, peerPath(before.Group, id, ""))

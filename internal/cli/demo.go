@@ -69,7 +69,7 @@ webhooks, so don't point it at production.`,
 	return cmd
 }
 
-// run joins a service or starts one. paced: the user chose the heartbeat timeout.
+// run runs the demo against an existing service, or starts one. paced is true if the user chose the heartbeat timeout.
 func (f *demoFlags) run(ctx context.Context, s *streams, paced bool) error {
 	if local := fromListen(f.listen, false); f.join && len(f.servers) == 0 && local != "" && isService(ctx, s, local) {
 		s.printf("joining the service at %s\n", local)
@@ -164,7 +164,8 @@ func (f *demoFlags) drive(ctx context.Context, s *streams, servers ...string) er
 	return err
 }
 
-// caller sends the demonstration's requests as a command does. Its workers share which replica has answered last.
+// caller returns the function that sends the demo's requests, with a command's retries and failover. All simulated
+// workers share it.
 func (f *demoFlags) caller(s *streams, servers []string) demo.Caller {
 	var current atomic.Int64
 	return func(ctx context.Context, method, path string, body any) ([]byte, error) {

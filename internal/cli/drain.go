@@ -66,7 +66,8 @@ func notKnownToHaveEnded(p *rest.Peer) bool { return p.Overdue || isTrue(p.EndUn
 
 func isTrue(b *bool) bool { return b != nil && *b }
 
-// hasLeft returns nil once the process that was asked to drain has ended. mayWork judges it after its deadline.
+// checkLeft returns nil once the process that was asked to drain has ended. After the deadline, mayWork decides whether
+// it may still be running.
 func checkLeft(ctx context.Context, client *clientFlags, asked *rest.Peer, mayWork func(*rest.Peer) bool) error {
 	p, err := get[rest.Peer](ctx, client, peerPath(asked.Group, asked.InstanceID, ""))
 	switch {

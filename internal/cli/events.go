@@ -106,7 +106,7 @@ func sinceTime(text string) (string, error) {
 	return text, nil
 }
 
-// printNewestEvents returns the position after which further events follow.
+// printNewestEvents prints the most recent events, and returns the position from which to follow new ones.
 func printNewestEvents(ctx context.Context, client *clientFlags, filter eventFilter, limit int) (head string, _ error) {
 	var events []decoded[model.Event]
 	query := maps.Clone(filter.query)
@@ -168,7 +168,7 @@ func firstNames(names []string) string {
 	return first
 }
 
-// silentStream is how long a stream may send nothing. The service sends a comment every 15 s.
+// streamIdleTimeout is how long a stream may send nothing. The service sends a comment every 15 s.
 const streamIdleTimeout = 40 * time.Second
 
 // follower prints a stream of events, and resumes it after each break.

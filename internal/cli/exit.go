@@ -20,9 +20,9 @@ const (
 	exitUnreachable
 	// exitWaitEnded means that the time ran out before a drain or a rollout ended.
 	exitWaitEnded
-	// exitRolloutFails means that the version is failing for which `workload wait` waited.
+	// exitRolloutFails means that the version that `workload wait` waited for is failing.
 	exitRolloutFails
-	// exitUnwell means that `status --check` has found something for which a person is needed.
+	// exitUnhealthy means that `status --check` has found a problem that needs attention.
 	exitUnhealthy
 )
 

@@ -14,8 +14,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model/spelling"
 )
 
-// takeGroup lets --group stand for a command's first argument. If the service finds nothing, the command then looks
-// for a mistyped group.
+// acceptGroupFlag lets --group replace a command's first argument. If the service then finds nothing, the command
+// checks whether the group was mistyped.
 func (f *clientFlags) acceptGroupFlag(cmd *cobra.Command) {
 	var group string
 	cmd.Flags().StringVar(&group, "group", "", "the group, in place of the first argument")
@@ -46,8 +46,8 @@ func (f *clientFlags) registerInGroup(cmd *cobra.Command) {
 	f.acceptGroupFlag(cmd)
 }
 
-// getOfGroup reads a group of either kind, or something below it, and returns the path that it has used. An older
-// service has only the paths of workloads.
+// getOfGroup fetches a resource of a watched or placed group, and returns the path that it has used. It falls back on
+// /v1/workloads for an older service.
 func getOfGroup[T any](ctx context.Context, f *clientFlags, group, below string) (_ decoded[T], path string, _ error) {
 	path = "/v1/groups/" + url.PathEscape(group) + below
 	got, err := get[decoded[T]](ctx, f, path)
@@ -63,10 +63,11 @@ func (f *clientFlags) hasGroup(ctx context.Context, group string) bool {
 	return err == nil
 }
 
-// lacksGroup is true only if the service says that the token can see no such group.
+// lacksGroup reports whether the service says that the group does not exist, or is not visible to the token.
 func (f *clientFlags) lacksGroup(ctx context.Context, group string) bool {
 	peers, err := get[page[rest.Peer]](ctx, f, "/v1/peers?limit=1&group="+url.QueryEscape(group))
 	if refused, is := errors.AsType[*apiError](err); is && refused.status == http.StatusForbidden {
+		// The only route that the members scope may read.
 		_, err = get[page[rest.Member]](ctx, f, workloadPath(group)+"/members?limit=1")
 		return err != nil
 	}
@@ -77,7 +78,7 @@ func (f *clientFlags) lacksGroup(ctx context.Context, group string) bool {
 	return notFound(err)
 }
 
-// groupsIn reads the values of a --group that filters. It returns nil for all groups.
+// groupsIn parses the values of a --group filter. It returns nil for all groups.
 func (f *clientFlags) groupsIn(ctx context.Context, typed repeated) []string {
 	typed = slices.DeleteFunc(typed, func(text string) bool { return strings.TrimSpace(text) == "" })
 	return splitNames(typed, func(group string) bool { return !f.lacksGroup(ctx, group) })

@@ -18,8 +18,8 @@ import (
 
 const groupArgument = " [GROUP]"
 
-// listByGroup completes a command that lists something of all groups, or of those in its argument or in --group. The
-// function gets nil for all groups.
+// listByGroup sets up a listing command that can be limited to groups by its argument or by --group. list gets nil for
+// all groups.
 func (f *clientFlags) listByGroup(cmd *cobra.Command, list func(context.Context, []string) error) *cobra.Command {
 	var group repeated
 	cmd.Use += groupArgument
@@ -64,7 +64,7 @@ func groupsCommand(s *streams) *cobra.Command {
 	})
 }
 
-// groupAlarm has no group if the alarm is about coordsvc itself.
+// groupAlarm is an alarm with its group. Group is nil if the alarm is about coordsvc itself.
 type groupAlarm struct {
 	Group *string `json:"group"`
 	rest.Alarm
@@ -190,7 +190,7 @@ func rolloutTable(all []groupRollout) table {
 	return rows
 }
 
-// rolloutNote leaves out a summary that only repeats the verdict.
+// rolloutNote returns the note in a rollout's row. It omits a summary that only repeats the verdict.
 func rolloutNote(r *rest.RolloutRecord) string {
 	var notes []string
 	if r.EndedAt == nil && r.Summary != nil {

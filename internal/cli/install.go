@@ -32,7 +32,7 @@ volume that it shares with the worker.`,
 	}
 }
 
-// install puts the whole program there or nothing, also where another copy of it is running.
+// install copies the executable to a path atomically, which also works while an older copy is running there.
 func install(program, to string) (err error) {
 	from, err := os.Open(program)
 	if err != nil {

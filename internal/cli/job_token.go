@@ -47,7 +47,7 @@ func (c *connection) bearer(ctx context.Context) (string, error) {
 
 func expiresWithin(c *jwt.Claims, d time.Duration) bool { return time.Until(c.Expiry.Time()) <= d }
 
-// unverifiedClaims are zero for a token that is no JWT.
+// unverifiedClaims decodes a JWT's claims without checking its signature. They are zero if the token is not a JWT.
 func unverifiedClaims(token string) *jwt.Claims {
 	claims := new(jwt.Claims)
 	if parsed, err := jwt.ParseSigned(token, issuers.Algorithms()); err == nil {

@@ -43,7 +43,7 @@ var (
 	leadingComments = regexp.MustCompile(`^(\s*#.*\n)*`)
 )
 
-// nameLines leaves out empty lines and comments.
+// nameLines returns the names in a text with one name on each line. It skips empty lines and comments.
 func nameLines(text string) (names []string) {
 	for line := range strings.Lines(text) {
 		line = strings.TrimSpace(comment.ReplaceAllString(line, ""))
@@ -57,14 +57,14 @@ func nameLines(text string) (names []string) {
 // memberTable has each member's config, or nil.
 type memberTable map[string]any
 
-// memberFile is a table that is being read.
+// memberFile collects the members and the warnings while a file is parsed.
 type memberFile struct {
 	members memberTable
 	// warnings are about rows that were probably not meant as members.
 	warnings []string
 }
 
-// add takes a row. place says where it is, such as "line 3".
+// add adds a member. place is its position for error messages, such as "line 3".
 func (t *memberFile) add(place, name string, config any) error {
 	name = strings.TrimSpace(name)
 	if name == "" {
@@ -96,7 +96,7 @@ func parseMembers(text string) (*memberFile, error) {
 	return t, nil
 }
 
-// usualHeading matches what a database or a spreadsheet calls a column of names.
+// usualHeading matches the headings that databases and spreadsheets commonly give a column of names.
 var usualHeading = regexp.MustCompile(`(?i)^((\pL+[ _]?)?(name|slug|uuid)|(\pL+[ _])?(id|key|code)|` +
 	`(tenant|customer|account|member|client|shop|org|organi[sz]ation|subscription|domain|queue|topic)(id)?)s?$`)
 
@@ -152,7 +152,8 @@ func isNameColumn(heading string) bool {
 	return slices.Contains([]string{"name", "subscription"}, strings.ToLower(strings.TrimSpace(heading)))
 }
 
-// addCSV makes a config of the other columns. Several columns need a heading, or the first member could be lost as one.
+// addCSV adds the rows of a CSV file, with the other columns as each member's config. A file with several columns needs
+// a header row, or its first member could be mistaken for one.
 func (t *memberFile) addCSV(text, firstLine string) error {
 	reader := csv.NewReader(strings.NewReader(text))
 	if i := strings.IndexAny(firstLine, separators); i >= 0 {

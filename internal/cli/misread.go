@@ -16,7 +16,7 @@ import (
 
 var likeARange = regexp.MustCompile(`[{}]|\[\w+(-|\.\.)\w+\]`)
 
-// warnOfLiterals warns of each pattern whose names keep something that looks like a range.
+// warnOfLiterals warns of each pattern that looks like a range but is taken literally.
 func (s *streams) warnOfLiterals(patterns ...string) {
 	for _, pattern := range patterns {
 		r, err := ranges.Parse(pattern)
@@ -26,7 +26,7 @@ func (s *streams) warnOfLiterals(patterns ...string) {
 	}
 }
 
-// warnOfRanges is warnOfLiterals for a flag that does not expand ranges.
+// warnOfRanges is like warnOfLiterals, for a flag that does not expand ranges.
 func (s *streams) warnOfRanges(flag string, names []string) {
 	for _, name := range names {
 		if likeARange.MatchString(name) {
@@ -35,7 +35,7 @@ func (s *streams) warnOfRanges(flag string, names []string) {
 	}
 }
 
-// checkWhole refuses a list in which a comma between braces has cut a name in two.
+// checkNotSplit rejects a list in which a name was split at a comma between braces.
 func checkNotSplit(flag string, names []string) error {
 	unclosed := func(name string) int { return strings.Count(name, "{") - strings.Count(name, "}") }
 	for i, name := range names {
@@ -65,7 +65,8 @@ func (s *streams) warnOfEmptyIndex(patterns, command []string) {
 	}
 }
 
-// checkProgram refuses a program that is the rest of a range, which the shell has expanded behind --each.
+// checkProgram rejects a command whose program is really part of a range, which the shell has expanded after an
+// unquoted --each.
 func checkProgram(patterns, command []string) error {
 	stem := func(name string) string { return strings.TrimRight(name, "0123456789") }
 	if len(command) == 0 {
@@ -90,7 +91,8 @@ func (s *streams) warnOfJoinedLabels(labels []string) {
 	}
 }
 
-// warnOfIgnoredVariables warns of each variable that looks like the way to set a flag which the command lacks now.
+// warnOfIgnoredVariables warns of each environment variable that looks like an attempt to set a flag, but is not read
+// by this command.
 func (s *streams) warnOfIgnoredVariables(cmd *cobra.Command) {
 	for _, v := range []struct{ variable, flag, instead string }{
 		{"SERVERS", "server", envServer},

@@ -9,7 +9,8 @@ import (
 	"github.com/coordsvc/coordsvc/client/rest"
 )
 
-// Any printable text is a name. So the commands refuse none, but read lists, and warn of likely mistakes.
+// Any printable text is a valid name, so the commands never reject one. They only split lists, and warn of likely
+// mistakes.
 
 const byteOrderMark = "\ufeff"
 
@@ -49,7 +50,7 @@ func (f *clientFlags) subscriptionsIn(ctx context.Context, group string, args []
 	return names
 }
 
-// oddNames has patterns for what a name seldom has on purpose. The first match counts.
+// oddNames has patterns for names that are probably mistakes, with a warning for each. The first match is used.
 //
 //nolint:gochecknoglobals // it never changes
 var oddNames = []struct {
@@ -80,7 +81,8 @@ func (s *streams) warnOfOddNames(names ...string) {
 	}
 }
 
-// warnOfOddLines is for the names of a file, which may be a table or a list in a format that the command does not read.
+// warnOfOddLines is like warnOfOddNames, for the lines of a file, which may be in a format that the command does not
+// support.
 func (s *streams) warnOfOddLines(names []string) {
 	s.warnOfOddNames(names...)
 	if i := slices.IndexFunc(names, func(name string) bool { return strings.ContainsAny(name, " ,;\t") }); i >= 0 {

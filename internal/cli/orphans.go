@@ -94,7 +94,7 @@ func fetchOrphans(ctx context.Context, client *clientFlags, groups []string, wit
 	return getAllOf[rest.Orphan](ctx, client, orphansPath, query, groups)
 }
 
-// chooseOrphans finds the orphans for all names and ids, or none.
+// chooseOrphans returns the orphans with the given subscription names or ids. It fails unless it finds all of them.
 func chooseOrphans(open []orphan, typed []string) (chosen []orphan, _ error) {
 	byName := map[string][]orphan{}
 	names := make([]string, 0, len(open))

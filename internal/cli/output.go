@@ -36,7 +36,7 @@ func (o *outputFormat) register(cmd *cobra.Command) {
 	cmd.Flags().VarP(o, "output", "o", "text or json")
 }
 
-// registerReading registers the flags of a command that prints text or JSON.
+// registerWithOutput registers the flags of a command that prints text or JSON.
 func (f *clientFlags) registerWithOutput(cmd *cobra.Command) {
 	f.register(cmd)
 	f.output.register(cmd)
@@ -71,7 +71,7 @@ func textOr(text *string, otherwise string) string {
 	return *text
 }
 
-// given returns nil for a flag that is unset or blank.
+// nonBlank returns nil for a flag that is unset or blank.
 func nonBlank(text string) *string {
 	text = strings.TrimSpace(text)
 	if text != "" {

@@ -20,8 +20,8 @@ type Process struct {
 	Build          app.Build
 }
 
-// Run executes one command line, and returns its exit code. The end of ctx asks the command to stop. A build can add
-// more commands.
+// Run executes one command line, and returns its exit code. Cancelling ctx stops the command. more has additional
+// subcommands.
 func Run(ctx context.Context, p Process, more ...*cobra.Command) int {
 	s := &streams{out: p.Stdout, err: p.Stderr, environ: p.Environ}
 	root := rootCommand(s, p.Build, more...)
@@ -112,7 +112,8 @@ func wrapArgs(c *cobra.Command) {
 	}
 }
 
-// wrongUsage words an error in the arguments or flags. An unknown command is the likelier cause of an unknown flag.
+// wrongUsage returns the error for wrong arguments or flags. It reports an unknown flag as an unknown command if that
+// is the likelier cause.
 func wrongUsage(cmd *cobra.Command, args []string, err error) error {
 	mayBeGroup := len(args) == 1 && strings.HasSuffix(cmd.Use, groupArgument)
 	if cmd.HasSubCommands() && len(args) > 0 && !mayBeGroup {
@@ -124,8 +125,8 @@ func wrongUsage(cmd *cobra.Command, args []string, err error) error {
 	return usageError("%w; see `%s --help`", err, cmd.CommandPath())
 }
 
-// meantCommand looks at the parent's commands, and then at those beside and below them. So `show` finds
-// `workload show`, and `workload list` finds `groups`.
+// suggestCommand returns the command that a user probably meant. It searches the parent's subcommands first, and then
+// the other commands, so `show` finds `workload show`, and `workload list` finds `groups`.
 func suggestCommand(parent *cobra.Command, typed string) *cobra.Command {
 	candidates := slices.Concat(parent.Commands(), parent.Root().Commands())
 	for _, sub := range parent.Commands() {

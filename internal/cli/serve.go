@@ -56,8 +56,7 @@ func serve(ctx context.Context, s *streams, options app.Options) error {
 	return nil
 }
 
-// switchLevelOnSignal turns debug logging on and off again with SIGUSR1: a service in trouble must not be restarted
-// to be looked at.
+// switchLevelOnSignal toggles debug logging on SIGUSR1, so that a service can be diagnosed without a restart.
 func switchLevelOnSignal(level *slog.LevelVar, configured slog.Level) (stop func()) {
 	signals := make(chan os.Signal, 1)
 	done := make(chan struct{})

@@ -67,7 +67,7 @@ func warnOfUnknownPeer(s *streams, response []byte) {
 	}
 }
 
-// shutdownFlags are the notification's own fields.
+// shutdownFlags holds the flags that set the fields of the shutdown notification.
 type shutdownFlags struct {
 	intent, initiatedAt, completionAt, metadata string
 	drain                                       time.Duration
@@ -102,7 +102,7 @@ func (n *shutdownFlags) fill(cmd *cobra.Command, message map[string]any) error {
 	if n.initiatedAt != "" {
 		message["initiated_at"] = n.initiatedAt
 	} else if message["incarnation"] == nil && n.completionAt == "" {
-		// A retry may arrive after the worker's next start. The time shows that it does not mean that process.
+		// A retry may arrive after the worker has restarted. The timestamp shows that it is not about the new process.
 		message["initiated_at"] = time.Now().UTC().Format(time.RFC3339Nano)
 	}
 	if cmd.Flags().Changed("metadata") {

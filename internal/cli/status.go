@@ -63,8 +63,8 @@ func fetchSuspension(ctx context.Context, client *clientFlags) (*[]rest.Alarm, e
 	})), nil
 }
 
-// withUnreadyParts tells an outage of the store from one of the network. Without a leader, a call waits longer than a
-// replica's share of --timeout, but each replica answers its probe at once.
+// withUnreadyParts adds the replicas' readiness problems to a failed call's error, which distinguishes an outage of the
+// store from one of the network. Without a leader the call times out, but each replica still answers its probe at once.
 func withUnreadyParts(ctx context.Context, client clientFlags, failure error) error {
 	const probeTimeout = 3 * time.Second
 	client.timeout = min(client.timeout, probeTimeout)
@@ -80,12 +80,14 @@ func withUnreadyParts(ctx context.Context, client clientFlags, failure error) er
 	return fmt.Errorf("%w\na replica is running, and reports:%s", failure, &reasons)
 }
 
-// printableReason returns one line. PostgreSQL's driver writes an indented line for each attempt to connect.
+// printableReason joins a reason into one line. PostgreSQL's driver writes an indented line for each attempt to
+// connect.
 func printableReason(reason string) string {
 	return printable(strings.Join(strings.Fields(reason), " "))
 }
 
-// checkStatus fails for a wanted group that does not exist too. It may have lost all its workers.
+// checkStatus returns an error if the service or a wanted group needs attention. A wanted group that does not exist is
+// an error too, because it may have lost all its workers.
 func checkStatus(sum *rest.Summary, wanted []string) error {
 	var findings []string
 	for _, part := range sum.Parts {
@@ -150,7 +152,7 @@ func printStatus(ctx context.Context, client *clientFlags) (*rest.Summary, error
 	return sum, client.printJSON(response)
 }
 
-// warnOfService prints the problems of coordsvc itself that no part shows.
+// warnOfService prints the problems of coordsvc itself that are not shown with one of its dependencies.
 func warnOfService(s *streams, sum *rest.Summary) {
 	for _, alarm := range wire.Value(sum.Alarms) {
 		if t := model.EventType(alarm.Type); t == model.EventDetectionSuspended || t == model.EventWebhookBroken {
@@ -164,7 +166,8 @@ func warnOfService(s *streams, sum *rest.Summary) {
 	}
 }
 
-// printGroups leaves out the service's own health, which an older service refuses to a team's token.
+// printGroups prints the status of the named groups. It omits the service's own health, which an older service does not
+// show to a team's token.
 func printGroups(ctx context.Context, client *clientFlags, names []string) (*rest.Summary, error) {
 	all, err := fetchGroups(ctx, client, names)
 	if err != nil {
@@ -175,7 +178,7 @@ func printGroups(ctx context.Context, client *clientFlags, names []string) (*res
 	return &rest.Summary{Groups: groups}, client.printJSON(map[string]any{"groups": all})
 }
 
-// groupTable adds columns only at the end, because scripts count them.
+// groupTable returns the table of groups. New columns must go at the end, because scripts select them by position.
 func groupTable(all []rest.GroupSummary) table {
 	groups := table{{
 		"GROUP", "HEALTHY", "DRAINING", "STALE", "SERVED", "MISSING", "UNSERVED", "PAUSED", "ORPHANS",

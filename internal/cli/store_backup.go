@@ -14,7 +14,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/ledger"
 )
 
-// backupWithin bounds a whole download. --timeout bounds the wait for its beginning, and each pause in it.
+// backupTimeout bounds a whole download. --timeout bounds the wait for its beginning, and each pause in it.
 const backupTimeout = 10 * time.Minute
 
 func storeBackupCommand(s *streams) *cobra.Command {

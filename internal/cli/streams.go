@@ -13,7 +13,7 @@ type streams struct {
 	environ  []string
 }
 
-// printf fits each table among its arguments to the terminal, if there is one.
+// printf prints to standard output. On a terminal, it fits each table among the arguments to the width.
 func (s *streams) printf(format string, args ...any) {
 	for i, arg := range args {
 		if rows, isTable := arg.(table); isTable && len(rows) > 0 {
@@ -25,7 +25,7 @@ func (s *streams) printf(format string, args ...any) {
 	_, _ = fmt.Fprintf(s.out, format, args...) // a closed pipe is no failure of the command
 }
 
-// forReader returns prose for the standard output. On a terminal, a user's error in it has no escaped line breaks.
+// forReader prepares a text for standard output. On a terminal, it restores the line breaks in quoted error messages.
 func (s *streams) forReader(prose string) string {
 	if s.terminal() == nil {
 		return prose
@@ -51,7 +51,7 @@ func (s *streams) warnf(format string, args ...any) {
 	_, _ = fmt.Fprintln(s.err, "coordsvc:", text) // a closed pipe is no failure of the command
 }
 
-// watched reports whether a person may be reading the standard error.
+// errIsTerminal reports whether standard error is a terminal.
 func (s *streams) errIsTerminal() bool {
 	file, isFile := s.err.(*os.File)
 	if !isFile {

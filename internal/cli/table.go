@@ -30,7 +30,7 @@ func (t table) String() string {
 	return text.String()
 }
 
-// printable quotes a user's text if a terminal could take a part of it for a command.
+// printable quotes a user's text if it has characters that a terminal could interpret as control codes.
 func printable(text string) string {
 	if strings.ContainsFunc(text, func(r rune) bool { return !strconv.IsPrint(r) }) {
 		return strconv.Quote(text)

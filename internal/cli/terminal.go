@@ -19,7 +19,7 @@ type terminal struct {
 	now    time.Time
 }
 
-// terminal returns nil unless the standard output is one.
+// terminal returns the terminal on standard output, or nil if the output is redirected.
 func (s *streams) terminal() *terminal {
 	file, isFile := s.out.(*os.File)
 	if !isFile {
@@ -36,7 +36,7 @@ func (s *streams) terminal() *terminal {
 	}
 }
 
-// role says how a terminal treats a column.
+// role determines how a table's column is formatted on a terminal.
 type role int
 
 const (
@@ -90,7 +90,7 @@ func (c *column) hasOnly(texts ...string) bool {
 
 const (
 	columnGap = 2
-	// narrowest is the minimum width of a shortened column, which still tells two pods of one deployment apart.
+	// minColumnWidth is the minimum width of a shortened column, which still tells two pods of one deployment apart.
 	minColumnWidth = 12
 )
 
@@ -130,7 +130,8 @@ func (t *terminal) columnsOf(rows table) (columns []*column) {
 	return columns
 }
 
-// fit gives up as little as the width demands. It returns the columns that stay in the row, and those that go below it.
+// fit shortens and moves columns until the table fits the width. It returns the columns that stay in the row, and those
+// that go below it.
 func (t *terminal) fit(columns []*column) (inRow, below []*column) {
 	tooWide := func() bool { return widthOfAll(columns) > t.width }
 	moveLast := func(matches func(*column) bool) (moved []*column) {
@@ -199,7 +200,7 @@ func (t *terminal) notes(below []*column, row int) string {
 	return text.String()
 }
 
-// ownTimestamp matches those that the commands write themselves. Any other may be part of a user's text.
+// ownTimestamp matches the timestamps that the commands write themselves. Any other may be part of a user's text.
 var ownTimestamp = regexp.MustCompile(`(^|\b(?:until|since) )(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ)`)
 
 func (t *terminal) withAges(cell string) string {
@@ -224,7 +225,7 @@ func (t *terminal) withAges(cell string) string {
 // The terminal's codes for the colours of states.
 const red, green, yellow = "31", "32", "33"
 
-// troubleFirst sorts a table of present states by their urgency. Other tables keep their order.
+// troubleFirst sorts a table with a state column, the most urgent state first. Other tables keep their order.
 func troubleFirst(rows table) table {
 	i := slices.IndexFunc(rows[0], func(h any) bool { return roleOf(h) == state })
 	if i < 0 {
@@ -248,7 +249,7 @@ func troubleFirst(rows table) table {
 // quotedText matches what printable has quoted.
 var quotedText = regexp.MustCompile(`"(?:[^"\\]|\\.)*"`)
 
-// joinLines undoes the quoting of each text that has only needed it for its line breaks or tabs.
+// joinLines unquotes each text in a line that was quoted only because of line breaks or tabs.
 func joinLines(line string) string {
 	return quotedText.ReplaceAllStringFunc(line, func(quoted string) string {
 		text, err := strconv.Unquote(quoted)

@@ -9,7 +9,7 @@ import (
 	"golang.org/x/text/width"
 )
 
-// widthOf counts a terminal's cells.
+// widthOf returns the width of a text in terminal columns.
 func widthOf(text string) (cells int) {
 	for _, r := range text {
 		switch kind := width.LookupRune(r).Kind(); {
@@ -23,7 +23,7 @@ func widthOf(text string) (cells int) {
 	return cells
 }
 
-// cutAt splits a text after at most so many cells.
+// cutAt splits a text after at most the given number of terminal columns.
 func cutAt(text string, cells int) (head, rest string) {
 	for i, r := range text {
 		cells -= widthOf(string(r))
@@ -34,7 +34,7 @@ func cutAt(text string, cells int) (head, rest string) {
 	return text, ""
 }
 
-// shorten leaves out the middle, because the names of pods and shards differ at their end.
+// shorten cuts the middle out of a text to fit a width, because the names of pods and shards differ at their end.
 func shorten(text string, cells int) string {
 	if widthOf(text) <= cells {
 		return text

@@ -22,7 +22,7 @@ func tokenCommand(s *streams) *cobra.Command {
 	return parent
 }
 
-// authFileFlag is the flag that the commands share.
+// authFileFlag is the --auth-file flag, which the token commands share.
 type authFileFlag struct {
 	streams *streams
 	path    string
@@ -105,7 +105,7 @@ To rotate a token, add a second token under the same name, distribute it, and ru
 	return cmd
 }
 
-// namesInTokenFile returns a test for the groups and instances that a token file has already.
+// namesInTokenFile returns a function that reports whether a group or an instance is already named in the token file.
 func namesInTokenFile(path string) func(name string) bool {
 	tokens, err := auth.Load(path)
 	return func(name string) bool {

@@ -105,7 +105,7 @@ func listTokens(s *streams, tokens *auth.Tokens, groups []string, output outputF
 	return nil
 }
 
-// issuedRow shows an entry whose tokens come from an issuer.
+// issuedRow returns the table row of a ServiceAccount or an OpenID Connect identity.
 func issuedRow(p auth.Principal, instances, kind string) []any {
 	return []any{
 		p.Name, p.Scope, orAll(p.Team().Names()), instances, kind, neverExpires, cmp.Or(p.RateLimitText(), defaultRate),

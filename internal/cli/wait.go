@@ -34,7 +34,7 @@ func (w *effectWait) register(cmd *cobra.Command, until string) {
 		"how long to wait before exiting with 5; implies --wait")
 }
 
-// await does nothing unless the flags ask for it.
+// await polls look until it succeeds, if --wait was given.
 func (w *effectWait) await(cmd *cobra.Command, client *clientFlags, look func(context.Context) error) error {
 	if !w.wanted && !cmd.Flags().Changed("wait-timeout") {
 		return nil
@@ -45,8 +45,8 @@ func (w *effectWait) await(cmd *cobra.Command, client *clientFlags, look func(co
 	return await(cmd.Context(), client, w.limit, look)
 }
 
-// await calls look until it returns something else than a pendingError. An outage of the service does not end the wait.
-// A terminal shows each change of the progress.
+// await calls look until it returns anything other than a pendingError. An outage of the service does not end the wait.
+// On a terminal, it prints each change of the progress.
 func await(ctx context.Context, client *clientFlags, limit time.Duration, look func(context.Context) error) error {
 	ranOut := errors.New("the time ran out")
 	ctx, cancel := context.WithTimeoutCause(ctx, limit, ranOut)
@@ -76,7 +76,7 @@ func await(ctx context.Context, client *clientFlags, limit time.Duration, look f
 	}
 }
 
-// outage reports whether an error means that the service is unreachable. A proxy without a backend may respond with
+// isOutage reports whether an error means that the service is unreachable. A proxy without a backend may respond with
 // 404.
 func isOutage(err error) bool {
 	refused, is := errors.AsType[*apiError](err)
@@ -84,7 +84,7 @@ func isOutage(err error) bool {
 	return fromProxy || err != nil && exitCode(err) == exitUnreachable
 }
 
-// refusedAs reports whether the service has answered with a kind of problem, such as not-found.
+// isProblem reports whether err is an API error of the given problem type, such as not-found.
 func isProblem(err error, kind string) bool {
 	refused, is := errors.AsType[*apiError](err)
 	return is && refused.kind == "urn:coordsvc:problem:"+kind

@@ -121,7 +121,8 @@ func receiveCalls(ctx context.Context, client *clientFlags, listener net.Listene
 	return failure
 }
 
-// checkReach has the service send a test event, so that a wrong address does not look like a calm fleet.
+// checkReach asks the service to send a test event, so that an unreachable address is not mistaken for an absence of
+// events.
 func checkReach(ctx context.Context, client *clientFlags, path, to string) error {
 	test, err := callFor[rest.Delivery](ctx, client, request{method: http.MethodPost, path: path + "/test"})
 	if err != nil {
@@ -145,7 +146,7 @@ type receiver struct {
 	secret string
 	// mu keeps the lines of concurrent calls apart.
 	mu sync.Mutex
-	// tested is true once the call of checkReach has come, which is not printed.
+	// tested is true once the test event of checkReach has arrived. That event is not printed.
 	tested bool
 }
 

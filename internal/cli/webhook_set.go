@@ -11,7 +11,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/cli/parse"
 )
 
-// sendingFlags say how a webhook is called.
+// sendingFlags holds the flags for a webhook's delivery settings.
 type sendingFlags struct {
 	template    string
 	remindEvery time.Duration
@@ -27,7 +27,7 @@ func (f *sendingFlags) register(cmd *cobra.Command) {
 	cmd.Flags().StringArrayVar(&f.headers, "header", nil, "a header as NAME=VALUE; repeat for more")
 }
 
-// given returns the values of the flags that were used.
+// given returns a patch with the values of the flags that were set.
 func (f *sendingFlags) given(cmd *cobra.Command) (body rest.WebhookPatch, _ error) {
 	if cmd.Flags().Changed("remind-every") {
 		body.RemindEverySeconds = new(f.remindEvery.Seconds())

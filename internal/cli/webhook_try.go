@@ -14,7 +14,7 @@ import (
 )
 
 func webhookTestCommand(s *streams) *cobra.Command {
-	// A test may wait for one call under way, and each takes at most five minutes.
+	// The test may have to wait for one delivery in progress, and each delivery takes at most five minutes.
 	const limit = 11 * time.Minute
 	client := &clientFlags{streams: s}
 	cmd := &cobra.Command{

@@ -54,7 +54,7 @@ func workersCommand(s *streams, name string) *cobra.Command {
 	})
 }
 
-// warnOfUnlisted names the workers that a list lacks because all their messages were refused.
+// warnOfUnlisted warns of the workers that are missing from a listing because all their messages were rejected.
 func (s *streams) warnOfUnlisted(refusals []rest.RefusedMessage) {
 	for _, r := range refusals {
 		s.warnf("%q of the group %q is not listed, because its %s was refused: %s", r.InstanceID, r.Group, r.Message,

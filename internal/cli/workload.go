@@ -81,7 +81,8 @@ func workloadShowCommand(s *streams) *cobra.Command {
 const conditionWords = "missing, unserved, served, starting, stopping, waiting, failing, resting, stalled, " +
 	"conflict, paused"
 
-// inAnyOf returns a filter for conditions and states. Without words, it passes all.
+// inAnyOf returns a filter that matches the subscriptions in any of the named conditions or states. Without names, it
+// matches all.
 func inAnyOf(words []string) (func(*rest.Placement) bool, error) {
 	wanted := map[string]bool{}
 	for _, word := range words {
@@ -112,7 +113,7 @@ func heading(w *rest.Workload, declaredFirst []decoded[rest.Placement]) string {
 	return counts(min(w.Health.Working, c.Served)) + w.Health.State + ": " + printable(w.Health.Reason) + "\n"
 }
 
-// shortage returns a line about a group whose workers are full, or "".
+// shortage returns a line that says that the group's workers are at capacity, or "".
 func shortage(w *rest.Workload) string {
 	c := w.Capacity
 	if c == nil || c.Workers == 0 || c.Used < c.Places || w.Counts.Missing == 0 {

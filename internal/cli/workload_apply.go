@@ -72,7 +72,7 @@ func (w *declaration) splitLists(ctx context.Context, client *clientFlags) {
 	}
 }
 
-// repeated collects the values of a flag that was released with the type string.
+// repeated is a flag that may be repeated. Its help shows the type string, as in older releases.
 type repeated []string
 
 // Set implements pflag.Value.
@@ -163,7 +163,7 @@ func printChanges(client *clientFlags, after *rest.Workload) {
 	}
 }
 
-// warnOfSettings says which of a request's settings have no effect.
+// warnOfSettings warns of the settings in a request that have no effect.
 func warnOfSettings(s *streams, sent *rest.WorkloadRequest, got *rest.Workload) {
 	for _, warning := range wire.Value(got.Warnings) {
 		s.warnf("%s: %s", printable(got.Group), printable(warning))

@@ -17,7 +17,7 @@ import (
 type declaration struct {
 	group   string
 	request rest.WorkloadRequest
-	// lists has the subscriptions that have a comma and no quotes, such as `- stock, mail`.
+	// lists has the unquoted items that contain a comma, such as `- stock, mail`.
 	lists []string
 }
 
@@ -28,7 +28,7 @@ type workloadDocument struct {
 	Settings map[string]yaml.Node `yaml:",inline"`
 }
 
-// fileName is an item of subscriptions.
+// subscriptionItem is one item of a workload file's subscriptions.
 type subscriptionItem struct {
 	text   string
 	quoted bool
@@ -66,7 +66,7 @@ func readWorkloadFiles(files []string, group string, stdin io.Reader) (all []dec
 	return all, nil
 }
 
-// explainYAML words the decoder's error for the author of the file.
+// explainYAML rewords an error of the YAML decoder for the author of the file.
 func explainYAML(file string, err error) error {
 	text := strings.NewReplacer("into []cli.fileName", "into a list: [a, b]",
 		"cannot unmarshal !!seq into cli.workloadDocument", "this is a list; separate workloads with a line ---",

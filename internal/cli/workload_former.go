@@ -17,7 +17,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/cli/parse"
 )
 
-// formerFlags are the flags of `workload checkpoint` that list former values, or bring them back.
+// formerFlags holds the flags of `workload checkpoint` that list or restore previous checkpoint values.
 type formerFlags struct {
 	history, undo, accept, earlier bool
 	cause                          string

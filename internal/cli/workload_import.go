@@ -18,14 +18,14 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model"
 )
 
-// importedAtOnce keeps a request below the service's limit of 1 MiB, even if JSON escapes each byte.
+// importBatchSize keeps a request below the service's limit of 1 MiB, even if JSON escapes each byte.
 const importBatchSize = 60
 
 // groupImport is one run of `workload import`.
 type groupImport struct {
 	client *clientFlags
 	group  string
-	// here is the group before the import.
+	// file is the export that is imported, and here is the target group's state before the import.
 	file, here rest.GroupExport
 	listed     map[string]*rest.ExportedSubscription
 }
@@ -87,7 +87,7 @@ func (in *groupImport) read(path string, stdin io.Reader) error {
 	return nil
 }
 
-// run has the service check the whole file, before it changes anything.
+// run imports the file. It first has the service validate all of it, so that an error changes nothing.
 func (in *groupImport) run(ctx context.Context, dryRun bool) error {
 	effect, err := in.send(ctx, true)
 	if err != nil {

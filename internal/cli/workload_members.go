@@ -76,7 +76,7 @@ func workloadRemoveCommand(s *streams) *cobra.Command {
 	return cmd
 }
 
-// editedAtOnce keeps a request below the service's limit of 1 MiB.
+// editBatchSize keeps a request below the service's limit of 1 MiB.
 const editBatchSize = 200
 
 func editMembers(
@@ -128,7 +128,8 @@ func typedMembers(cmd *cobra.Command, client *clientFlags, group string, args []
 	return ranges.Expand(patterns), nil
 }
 
-// warnOfUnoffered looks at one page of the subscriptions that do not run.
+// warnOfUnoffered warns of the given subscriptions that no worker offers to run. It checks only the first page of those
+// that are not running.
 func (f *clientFlags) warnOfUnoffered(ctx context.Context, group string, names []string) {
 	path := workloadPath(group) + "/subscriptions?condition=missing&condition=unserved&limit=1000"
 	missing, _ := get[page[rest.Placement]](ctx, f, path) // the change has succeeded, so a missing warning is no error

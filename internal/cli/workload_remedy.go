@@ -26,15 +26,16 @@ func remedyCommands(s *streams) []*cobra.Command {
 	}
 }
 
-// remedy is a command that acts on names, ranges or a whole group.
+// remedy is a command such as pause or restart, which acts on names, ranges or a whole group.
 type remedy struct {
-	// name is also the last segment of its path. needs says to which subscriptions it applies.
+	// name is the command's name, and the last segment of its API path. done is its past tense, and needs describes the
+	// subscriptions to which it applies.
 	name, done, needs string
 	client            *clientFlags
 	all               bool
-	// complete, if set, adds to the request.
+	// complete adds fields to the request's body. It may be nil.
 	complete func(body map[string]any) error
-	// follow, if set, runs between the request and the output.
+	// follow runs after the request and before the output. It may be nil.
 	follow func(ctx context.Context, group string, named []string, got *rest.Remedied) error
 }
 
@@ -50,7 +51,7 @@ func (r *remedy) command(s *streams, short string) *cobra.Command {
 	return cmd
 }
 
-// rowsShown is the most changed subscriptions that a remedy lists.
+// maxRowsShown is the maximum number of changed subscriptions that are listed.
 const maxRowsShown = 20
 
 func (r *remedy) run(ctx context.Context, group string, names []string) error {

@@ -51,7 +51,8 @@ If you keep the workload in a file, add the setting there too, because apply rep
 	return cmd
 }
 
-// readAssignments returns the values by their keys in the API. A default is nil.
+// readAssignments parses KEY=VALUE arguments, and returns the values by their keys in the API. nil resets a setting to
+// its default.
 func readAssignments(args []string) (map[string]any, error) {
 	all := model.WorkloadSettings()
 	changes := map[string]any{}

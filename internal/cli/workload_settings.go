@@ -20,7 +20,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model/spelling"
 )
 
-// workloadSetting has its value as it is written in a workload file.
+// workloadSetting is a setting with its value, formatted as in a workload file.
 type workloadSetting struct {
 	model.WorkloadSetting
 
@@ -127,7 +127,7 @@ func decodeYAML[T any](node *yaml.Node) (value *T, _ error) {
 	return value, err
 }
 
-// fileDuration is written as in the settings file, and kept in seconds.
+// fileDuration is a duration in a workload file, such as 30s. Its value is in seconds.
 type fileDuration float64
 
 // UnmarshalYAML implements yaml.Unmarshaler.

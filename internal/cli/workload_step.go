@@ -92,11 +92,11 @@ type stepWait struct {
 	client *clientFlags
 	group  string
 	left   []string
-	// errorsBefore are those of the first of them, when the wait reached it.
+	// errorsBefore is the error count of the first remaining subscription when the wait for it began.
 	errorsBefore *int64
 }
 
-// errorsToFail is the count at which a worker gives a step's run up.
+// errorsToFail is the number of consecutive errors after which a worker fails a step's run.
 const errorsToFail = 3
 
 func (w *stepWait) look(ctx context.Context) error {

@@ -64,12 +64,13 @@ type rolloutWait struct {
 	client              *clientFlags
 	group, version      string
 	failFast, allowIdle bool
-	// hasWaited is true once a response has not been final.
+	// hasWaited is true once a poll has found the rollout unfinished.
 	hasWaited bool
 	last      decoded[rest.Rollout]
 }
 
-// hintAtOldUses helps a script for version 3a8643e, whose wait would not have run out.
+// hintAtOldUses explains a timeout to a script that was written for release 3a8643e, whose wait would have ended
+// earlier.
 func (w *rolloutWait) hintAtOldUses(byTimeout bool) {
 	if byTimeout {
 		w.client.streams.warnf("--timeout has limited the whole wait; to wait longer, add --wait-timeout 10m")
@@ -145,7 +146,8 @@ func (w *rolloutWait) printComplete(r *rest.Rollout, judged *rest.RolloutVersion
 	}
 }
 
-// crashLoop ends the wait only with --fail-fast, because released scripts expect such a wait to run out.
+// crashLoop returns the error for a crash loop. That ends the wait only with --fail-fast, because existing scripts
+// expect such a wait to time out.
 func (w *rolloutWait) crashLoop(err error) error {
 	if w.failFast {
 		return &exitError{exitRolloutFails, err}
@@ -177,11 +179,12 @@ func (w *rolloutWait) progress(r *rest.Rollout, judged *rest.RolloutVersion) err
 	)
 }
 
-// causes returns a line for each of the first subscriptions, with its newest bad run on the version.
+// causes returns a line for each of the first failing subscriptions, with its latest failure on the new version.
 func (w *rolloutWait) causes(ctx context.Context, failing []string) string {
 	var lines strings.Builder
 	for _, name := range failing[:min(len(failing), 5)] {
 		lines.WriteString("\n  " + name)
+		// The verdict is printed even without this detail.
 		p, _ := get[rest.Placement](ctx, w.client, placementPath(w.group, name))
 		for _, run := range *cmp.Or(p.Runs, new([]rest.Run)) {
 			end := textOr(run.End, "")

@@ -13,7 +13,7 @@ import (
 // Caller sends a request to any replica, and returns the answer's body. It is safe for concurrent use.
 type Caller func(ctx context.Context, method, path string, body any) ([]byte, error)
 
-// ErrConflict is a part of a Caller's error after the status 409.
+// ErrConflict is wrapped in a Caller's error for the status 409.
 var ErrConflict = errors.New("conflict")
 
 type object = map[string]any

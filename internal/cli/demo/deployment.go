@@ -12,7 +12,7 @@ import (
 const (
 	podGroup = "order-events"
 	pods     = 20
-	// podsAtOnce are replaced in one wave of a rollout.
+	// podsAtOnce is how many pods one wave of a rollout replaces.
 	podsAtOnce, partitionsOfPod = 4, 3
 	// A bad version's process runs for badLife, and is restarted after badDelay.
 	badLife, badDelay = 6 * time.Second, 2 * time.Second
@@ -25,7 +25,7 @@ type deployment struct {
 	random *rand.Rand
 	slots  [pods]*pod
 	loops  sync.WaitGroup
-	// good is the release that works.
+	// good is the release that does not crash.
 	good release
 }
 
@@ -46,7 +46,7 @@ func newDeployment(f *fleet) *deployment {
 
 func (d *deployment) release(version string) release { return release{version, d.letters(10)} }
 
-// letters are those that Kubernetes uses in generated names.
+// letters returns n random characters from the alphabet that Kubernetes uses in generated names.
 func (d *deployment) letters(n int) string {
 	const alphabet = "bcdfghjklmnpqrstvwxz2456789"
 	text := make([]byte, n)
@@ -74,7 +74,7 @@ func (d *deployment) newPod(ctx context.Context, slot int, r release) *pod {
 	return &pod{w, remove}
 }
 
-// replace gives some slots new pods. Each starts idle, and takes its partitions when the old pod has drained.
+// replace replaces one wave of pods. Each new pod starts idle, and takes its partitions when the old one has drained.
 func (d *deployment) replace(ctx context.Context, first int, r release) {
 	longest := min(2*d.options.HeartbeatTimeout, 8*time.Second)
 	var wave sync.WaitGroup

@@ -10,12 +10,10 @@
 //
 // Two more workers run periodic steps. An operator's webhook receiver verifies every signature and prints the calls.
 //
-// What happens when is a script, and what is left to chance comes from the seed: two runs do the same things in the
-// same order, but for the time that requests take.
+// The timing is scripted, and all randomness comes from the seed, so two runs differ only in how long requests take.
 //
-// Failure behaviour: a worker whose heartbeat fails beats again; a service that is away for long is reported once, and
-// the fleet goes on when it is back. Run ends when its context does, with the webhook removed and all
-// requests over.
+// A worker whose heartbeat fails retries. A long outage of the service is reported once, and the fleet goes on when it
+// is back. Run ends when its context does, with the webhook removed and all requests over.
 //
-// What it does not do: measure anything, or look into the service otherwise than through its API.
+// The package measures nothing, and uses only the service's public API.
 package demo

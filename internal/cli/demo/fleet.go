@@ -86,7 +86,7 @@ func (f *fleet) write(text string) {
 	_, _ = io.WriteString(f.options.Out, text) // a closed output is not an error
 }
 
-// trouble reports a service that is away once, and its return.
+// reportOutage prints one message when the service becomes unreachable, and one when it is back.
 func (f *fleet) reportOutage(ctx context.Context, err error) {
 	if ctx.Err() != nil {
 		return
@@ -103,7 +103,7 @@ func (f *fleet) reportOutage(ctx context.Context, err error) {
 	}
 }
 
-// giveBack makes the group's other workers drop the subscriptions of w, which starts now and reports them itself.
+// giveBack makes the group's other workers drop the subscriptions of w, which is about to start and run them itself.
 func (f *fleet) giveBack(w *worker) {
 	for _, id := range f.order {
 		other := f.workers[id]

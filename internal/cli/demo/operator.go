@@ -15,7 +15,7 @@ import (
 	standardwebhooks "github.com/standard-webhooks/standard-webhooks/libraries/go"
 )
 
-// operator is the automation that the service calls: it believes nothing that is not signed.
+// operator is the demo's webhook receiver. It verifies the signature of every delivery, and prints it.
 type operator struct {
 	fleet  *fleet
 	server *http.Server

@@ -18,14 +18,14 @@ type Options struct {
 	Token string
 	// HeartbeatTimeout is the service's setting, which sets the pace of the script. If it is 0, Run asks the service.
 	HeartbeatTimeout time.Duration
-	// Seed decides all that is left to chance.
+	// Seed seeds all random choices.
 	Seed uint64
 	// ReceiveOn is the host:port where the service reaches this process with its webhooks; "" for a free
 	// port on loopback.
 	ReceiveOn string
 	// Out receives the narration.
 	Out io.Writer
-	// Call is required.
+	// Call sends the requests. It is required.
 	Call Caller
 	// Rounds ends the demo after so many rounds of its script. With 0, it runs until the context ends.
 	Rounds int

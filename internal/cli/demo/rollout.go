@@ -22,7 +22,7 @@ type rollouts struct {
 	workers []*goclient.Worker
 
 	mu sync.Mutex
-	// serving counts the handlers that run, starts those that began in this rollout.
+	// serving counts the running handlers, and starts those that have started during this rollout.
 	serving, starts int
 	stoppedAt       map[string]time.Time
 	longestGap      time.Duration
@@ -57,7 +57,7 @@ func (r *rollouts) roll(ctx context.Context) {
 	r.report(ctx, r.version)
 }
 
-// wait returns when the workers have followed the end of their context.
+// wait returns when the workers have shut down after their context was cancelled.
 func (r *rollouts) wait() {
 	for _, w := range r.workers {
 		<-w.Done()

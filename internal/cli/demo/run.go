@@ -81,8 +81,8 @@ func groups() []string {
 	return names
 }
 
-// settle waits until all groups are fine, and leaves the reader time to see that. An operator's pause or drain may
-// prevent it, so the wait is limited. It returns false if ctx has ended.
+// awaitHealthy waits until all groups are fine, and leaves the reader time to see that. An operator's pause or drain
+// may prevent it, so the wait is limited. It returns false if ctx has ended.
 func (f *fleet) awaitHealthy(ctx context.Context) bool {
 	const longest = 2 * time.Minute
 	troubled := func(group string) bool { return f.client.health(ctx, group) != "fine" }

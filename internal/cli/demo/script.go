@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// scene is one thing that happens, at a time given in heartbeat timeouts since its story began.
+// scene is one scripted action. at is its time since the start of the story, in heartbeat timeouts.
 type scene struct {
 	at   float64
 	play func(context.Context)
@@ -39,7 +39,7 @@ func (f *fleet) crash() []scene {
 	}
 }
 
-// rareTroubles shows the states that the other stories lack.
+// rareTroubles returns the scenes for the states that the other stories do not show.
 func (f *fleet) rareTroubles(round int) []scene {
 	timeout := f.options.HeartbeatTimeout
 	beats := func(n float64) time.Duration { return time.Duration(n * float64(timeout)) }

@@ -27,7 +27,7 @@ type worker struct {
 	// starts counts the incarnations.
 	starts        int
 	subscriptions []string
-	// waiting are claims that are not ready yet, with the announcement made.
+	// waiting has the claimed subscriptions that are not ready to start, and whose wait has been printed.
 	waiting map[string]bool
 	process
 }
@@ -35,7 +35,7 @@ type worker struct {
 // process is the state of a worker's current process.
 type process struct {
 	running bool
-	// extra is reported besides: the script's way to a conflict.
+	// extra is an additional subscription to report, with which the script causes a conflict.
 	extra string
 	// inFlight counts down while draining.
 	inFlight int64
@@ -43,7 +43,7 @@ type process struct {
 	// hung is true if it sends heartbeats, but its work makes no progress.
 	hung     bool
 	progress int64
-	// stuck keeps the work in flight from getting less, so that the drain is overdue.
+	// stuck keeps the in-flight count from falling, so that the drain becomes overdue.
 	stuck bool
 	// finished is true if its last heartbeat reported that no work is left.
 	finished bool
@@ -65,7 +65,7 @@ func (w *worker) beginWith(subscriptions []string) {
 	w.hurry()
 }
 
-// crash ends the process without a word.
+// crash ends the process without a shutdown notification.
 func (w *worker) crash() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -128,10 +128,10 @@ func (w *worker) drain(ctx context.Context, intent string, d time.Duration, stuc
 	w.hurry()
 }
 
-// incarnation needs the lock.
+// incarnation returns the id of the current process. The caller must hold the lock.
 func (w *worker) incarnation() string { return fmt.Sprintf("%s.%d", w.id, w.starts) }
 
-// run beats until the context ends.
+// run sends heartbeats until the context is cancelled.
 func (w *worker) run(ctx context.Context) {
 	wait := time.Duration(0)
 	for {
@@ -257,7 +257,7 @@ func (w *worker) add(subscription string) bool {
 	return true
 }
 
-// honour starts a claimed subscription once its old owner has stopped.
+// startClaimed starts a claimed subscription once its old owner has stopped.
 func (w *worker) startClaimed(c claim) {
 	if c.Ready {
 		if w.add(c.Subscription) {

@@ -9,7 +9,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model/spelling"
 )
 
-// Length is like spelling.Duration, but refuses a negative one.
+// Length parses a duration like spelling.Duration, but rejects a negative one.
 func Length(text string) (time.Duration, error) {
 	d, err := spelling.Duration(text)
 	if d < 0 {

@@ -7,7 +7,8 @@ import (
 	"strings"
 )
 
-// sizeUnits are binary: 1 KiB is 1024 bytes. Decimal ones would invite mistakes and are refused.
+// sizeUnits returns the accepted units. They are binary, so 1 KiB is 1024 bytes. Decimal units are rejected, because
+// the two are easily confused.
 func sizeUnits() []sizeUnit {
 	return []sizeUnit{{"GiB", 1 << 30}, {"MiB", 1 << 20}, {"KiB", 1 << 10}, {"B", 1}, {"", 1}}
 }

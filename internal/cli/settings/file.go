@@ -11,10 +11,10 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// given is a value from a flag, a variable or the file, with the place to name in an error.
+// rawValue is the text of a setting from a flag, a variable or the file, with its source for error messages.
 type rawValue struct {
 	text string
-	// from is where: "flag", "environment" or "FILE:LINE".
+	// from is the source: "flag", "environment" or "FILE:LINE".
 	from string
 	// as is the setting's name in its source, such as --listen, COORDSVC_LISTEN or listen.
 	as string
@@ -39,7 +39,7 @@ type configFile struct {
 	groups map[string]map[string]rawValue
 }
 
-// fileReader walks over the nodes of one file, so that every fault can name its line.
+// fileReader walks the YAML nodes of a configuration file, and collects errors with their line numbers.
 type fileReader struct {
 	path   string
 	faults []string

@@ -14,7 +14,7 @@ import (
 
 // Flags are the flags of a command that takes the service's settings.
 type Flags struct {
-	// ManyStores leaves the validation to a command that uses several stores.
+	// ManyStores skips the validation of the options, for a command that uses several stores and validates them itself.
 	ManyStores bool
 
 	environ []string
@@ -56,7 +56,7 @@ func (f *Flags) Register(cmd *cobra.Command, intro string) {
 	})
 }
 
-// recordedFlag only records its text. Load checks it, together with the variables and the file.
+// recordedFlag is a flag that only stores its text. Load parses it later, together with the variables and the file.
 type recordedFlag struct {
 	name  string
 	given map[string]string
@@ -83,7 +83,7 @@ YAML file (data_dir). Flags override variables, which override the file. Under "
 can also set these for one group: ` + strings.Join(slices.Sorted(maps.Keys(groupSettings())), ", ") + "."
 }
 
-// help lists the settings by section, with forms and defaults.
+// help returns the help text, which lists the settings by section with their types and defaults.
 func (f *Flags) help(cmd *cobra.Command) string {
 	var b strings.Builder
 	intro, how, _ := strings.Cut(cmd.Long, "\n\n")

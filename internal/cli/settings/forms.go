@@ -16,7 +16,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model/spelling"
 )
 
-// typed makes a setting of a field, its parser and its printer.
+// typed builds a setting from a field of the options, and the functions that parse and format its value.
 func typed[T any](
 	name, kind, usage string, field func(*app.Options) *T, read func(string) (T, error), format func(T) string,
 ) *setting {
@@ -170,7 +170,7 @@ func webhookProxy(o *app.Options) string {
 	return o.Webhooks.Proxy.String()
 }
 
-// redactURL hides the password, or everything when it cannot be told where that is.
+// redactURL hides a URL's password, or the whole URL if it cannot be parsed.
 func redactURL(s string) string {
 	u, err := url.Parse(s)
 	if err != nil {

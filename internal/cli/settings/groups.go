@@ -15,7 +15,7 @@ import (
 
 // groupSetting is one key under groups.NAME.
 type groupSetting struct {
-	// kind and usage are as a setting's.
+	// kind and usage have the same meaning as in a setting.
 	kind, usage string
 	set         func(*app.GroupOptions, string) error
 }
@@ -107,7 +107,7 @@ func quotaSetting(resource model.Resource) groupSetting {
 	return s
 }
 
-// offWord also accepts false for "off", because YAML 1.1 reads it so, and editors rewrite it.
+// offWord converts false to "off", because YAML 1.1 reads off as false, and editors rewrite it so.
 func offWord(s string) string {
 	if s == "false" {
 		return "off"

@@ -22,7 +22,7 @@ type Config struct {
 	origins  map[string]rawValue // by the setting's name; absent: default
 }
 
-// InvalidError lists all faults of a configuration, so that the operator can mend them at once.
+// InvalidError lists all errors in a configuration, so that the operator can fix them at once.
 type InvalidError struct{ faults []string }
 
 func (e *InvalidError) Error() string {
@@ -34,7 +34,7 @@ type loader struct {
 	all     []*setting
 	flags   map[string]string // by name, those given
 	environ []string
-	// unvalidated checks only the form of each value.
+	// unvalidated skips the checks across settings. Each value is still parsed.
 	unvalidated      bool
 	faults, warnings []string
 }
@@ -108,8 +108,8 @@ func (l *loader) environment() map[string]rawValue {
 	return values
 }
 
-// unknownVariable refuses only a near miss: a typo, or a name that begins like a setting, such as POSTGRES_DSN. A pod
-// may have other variables with our prefix, such as COORDSVC_VERSION.
+// unknownVariable handles a variable with our prefix that is not a setting. It is an error only if it looks like a
+// typo, or begins like a setting, such as POSTGRES_DSN. A pod may have unrelated variables, such as COORDSVC_VERSION.
 func (l *loader) unknownVariable(variable string, known []string) {
 	stems := make([]string, len(known))
 	for i, name := range known {
@@ -127,7 +127,8 @@ func (l *loader) unknownVariable(variable string, known []string) {
 	l.faults = append(l.faults, variable+": there is no such setting"+hint)
 }
 
-// clientVariables are reserved for workers, which often share an environment with the service.
+// clientVariables returns the variables that are reserved for workers, which often share an environment with the
+// service.
 func clientVariables() []string {
 	return []string{
 		"SERVER", "SERVERS", "URL", "TOKEN", "TOKEN_FILE", "CA_FILE", "GROUP", "INSTANCE_ID", "INCARNATION",
@@ -168,12 +169,12 @@ func (l *loader) fromFile(path string, result *Config) {
 	l.fromGroups(file.groups, result)
 }
 
-// Locate returns the faults of the options as an *InvalidError, each with the flag, variable or line that caused it.
+// Locate converts validation errors to an *InvalidError that names the flag, variable or line behind each of them.
 func (c *Config) Locate(invalid *app.InvalidOptionsError) error {
 	return &InvalidError{explain(invalid.Errors, c.origins)}
 }
 
-// explain puts the place in front of every fault: the operator looks where the value was given.
+// explain prefixes each error with the flag, variable or line that set the value.
 func explain(faults []app.SettingError, origins map[string]rawValue) []string {
 	lines := make([]string, len(faults))
 	for i, f := range faults {

@@ -43,7 +43,8 @@ func (s *setting) shown(o *app.Options) string {
 	return text
 }
 
-// defaultText is the default as help and reference show it. The identity's is another on every machine.
+// defaultText returns the default as the help and the reference show it. The identity gets a placeholder, because its
+// default differs by machine.
 func (s *setting) defaultText(defaults *app.Options) string {
 	if s.name == "identity" {
 		return ""
@@ -70,7 +71,8 @@ const (
 	sectionRabbitMQ   = "Other names of the bus's settings"
 )
 
-// settings is the one list that flags, environment, file, help and `config check` are made from.
+// settings returns all settings. The flags, the variables, the file's keys, the help and `config check` are derived
+// from this list.
 func settings() []*setting {
 	var all []*setting
 	in := func(section string, list ...*setting) {
@@ -300,7 +302,8 @@ func eventSettings() []*setting {
 	}
 }
 
-// disconnectTimeout sets two timeouts, whose defaults differ.
+// disconnectTimeout returns the setting that controls both the disconnect timeout and the lifeline timeout, whose
+// defaults differ.
 func disconnectTimeout() *setting {
 	s := durationOrOff("disconnect-timeout",
 		"How long a worker has to reconnect. Unless you set it, a direct connection gets only 1s.",

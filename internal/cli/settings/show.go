@@ -12,8 +12,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model"
 )
 
-// Shown lists each setting with its value and origin, and without passwords. The settings of groups come last, named
-// groups.NAME.SETTING.
+// Effective lists each setting with its value and origin, and without passwords. The settings of groups come last,
+// named groups.NAME.SETTING.
 func (c *Config) Effective() []model.Setting {
 	all := settings()
 	list := make([]model.Setting, 0, len(all))
@@ -103,7 +103,7 @@ func groupValues(g app.GroupOptions) [][2]string {
 	return values
 }
 
-// scalar quotes a value if YAML would otherwise not read it back as the same text.
+// yamlScalar quotes a value if YAML would otherwise not read it back as the same text.
 func yamlScalar(s string) string {
 	plain := s != "" && !strings.ContainsFunc(s, func(r rune) bool {
 		return !strings.ContainsRune("abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._/:,-+@%", r)

@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// inTransit is how much later than "finished" a heartbeat may arrive that was sent before it.
+// inTransit is how long after the final shutdown notification an earlier heartbeat may still arrive.
 const inTransit = 250 * time.Millisecond
 
 func (s *scene) drain(ctx context.Context) error {
@@ -24,7 +24,7 @@ func (s *scene) drain(ctx context.Context) error {
 	return s.terminate(ctx)
 }
 
-// terminate sends SIGTERM, and judges the drain.
+// terminate sends SIGTERM, and checks the drain.
 func (s *scene) terminate(ctx context.Context) error {
 	began := time.Now()
 	if err := s.process.cmd.Process.Signal(syscall.SIGTERM); err != nil {
@@ -40,7 +40,7 @@ func (s *scene) terminate(ctx context.Context) error {
 	return s.checkStoppedBy(finished.at, "", `"finished": true. Send that when the work has stopped`)
 }
 
-// A program must repeat its last message through an outage of briefOutage. Ours do so for repeatsFor.
+// A program must retry its final message through an outage of briefOutage. Our client libraries retry for repeatsFor.
 const briefOutage, repeatsFor = 5 * time.Second, 8 * time.Second
 
 func (s *scene) stopInOutage(ctx context.Context) error {
@@ -84,7 +84,7 @@ func (s *scene) directive(ctx context.Context) error {
 	return nil
 }
 
-// judgeDrain names the first mistake in the messages between SIGTERM and the end of the program.
+// checkDrain returns the first protocol violation in the messages between SIGTERM and the program's exit.
 func checkDrain(first *message, messages []message, signalled, ended time.Time, slack time.Duration) error {
 	var announced, finished time.Time
 	last := signalled

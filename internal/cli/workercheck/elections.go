@@ -8,14 +8,15 @@ import (
 	"time"
 )
 
-// succession is how soon after a release the next candidate must lead.
+// maxSuccessionDelay is how soon after a release the next candidate must lead.
 const maxSuccessionDelay = time.Second
 
 func isLease(m *message) bool { return m.kind == acquire || m.kind == renew }
 
 func answeredLease(m *message) bool { return isLease(m) && m.status != 0 }
 
-// standby lets the program wait for another leader, through a proxy's pages, and then releases the election.
+// standby checks that the program waits while a rival leads, even through a proxy's error pages, and takes over when
+// the rival releases the election.
 func (s *scene) standby(ctx context.Context) error {
 	epoch := s.leadAsRival(ctx)
 	if err := s.launch(ctx, startWithin, answeredLease); err != nil {
@@ -43,7 +44,7 @@ func (s *scene) standby(ctx context.Context) error {
 	return s.yield(ctx, epoch, "Wait with GET /v1/elections/NAME?wait=&version=")
 }
 
-// hangingStandby gives the program three URLs. The one that it prefers begins to hang while it waits for a release.
+// hangingStandby checks that the program fails over if the replica that it uses hangs while it waits for an election.
 func (s *scene) hangingStandby(ctx context.Context) error {
 	epoch := s.leadAsRival(ctx)
 	if err := s.launchWithList(ctx, answeredLease); err != nil {
@@ -60,7 +61,7 @@ func (s *scene) hangingStandby(ctx context.Context) error {
 	return s.yield(ctx, epoch, "One of three replicas hung. Wait at two replicas at once")
 }
 
-// leadAsRival acquires the program's election, and returns the epoch.
+// leadAsRival wins the program's election for a rival candidate, and returns the epoch.
 func (s *scene) leadAsRival(ctx context.Context) int64 {
 	path := electionPath(s.program.candidacy, "/acquire")
 	return s.post(ctx, path, object{"identity": "worker-check", "ttl_seconds": 600}).Epoch

@@ -11,7 +11,7 @@ import (
 // During an outage a worker may send maxRetries heartbeats.
 const outage, maxRetries = 2 * time.Second, 50
 
-// secondLook is how long the first story waits for a program to show what else it does.
+// observationTime is how long the first story observes a program, to find out which features it uses.
 const observationTime = time.Second
 
 func (s *scene) start(ctx context.Context) error {
@@ -59,7 +59,7 @@ func (s *scene) lostResponse(ctx context.Context) error {
 	return nil
 }
 
-// inflict begins a fault, and waits until it has hit a message of some kind.
+// injectFault starts a fault in the proxy, and waits until it has affected a matching message.
 func (s *scene) injectFault(ctx context.Context, f fault, is func(*message) bool) (message, error) {
 	began := time.Now()
 	s.proxy.set(f)

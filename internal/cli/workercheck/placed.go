@@ -10,9 +10,9 @@ import (
 )
 
 const (
-	// slowly is how long a program is asked to need for a stop.
+	// slowStopTime is how long a program is asked to take for a slow stop.
 	slowStopTime = 3 * time.Second
-	// lineLag is how much later than a message a line may be read that the program printed before it.
+	// lineLag is how long the reading of a printed line may lag behind a message that the program sent after it.
 	lineLag = time.Second
 	// cutOffMargin is how long the service waits for a worker that stops by itself.
 	cutOffMargin = 2 * time.Second
@@ -20,8 +20,8 @@ const (
 	dockerStop = 10 * time.Second
 )
 
-// revoke takes a subscription off the program's list, and waits until the service considers it stopped. It returns a
-// heartbeat from before.
+// revoke takes a subscription off the program's list, and waits until the service considers it stopped. It also returns
+// a heartbeat from before the change.
 func (s *scene) revoke(ctx context.Context) (sub string, before message, err error) {
 	group := s.first.Group
 	if sub, err = s.awaitPhase(ctx, group, "", "serving", startWithin); err != nil {
@@ -59,7 +59,7 @@ func (s *scene) revocation(ctx context.Context) error {
 	return nil
 }
 
-// stoppedBy returns an error if the program's own lines show work that ran well after the given time. An empty name
+// checkStoppedBy returns an error if the program's output shows work that ran well after the given time. An empty name
 // stands for all work.
 func (s *scene) checkStoppedBy(t time.Time, name, event string) error {
 	limit := t.Add(lineLag)
@@ -144,6 +144,7 @@ func (s *scene) cutOffAndStop(ctx context.Context) error {
 		return fmt.Errorf("no heartbeat arrived during an outage: %w", err)
 	}
 	w, runs := s.overruns(ctx, limit)
+	// The next line checks the result.
 	_ = s.await(ctx, 0, func() bool { return len(s.newest(isBeat).Subscriptions) == 0 })
 	if m := s.newest(isBeat); runs || len(m.Subscriptions) > 0 {
 		return fmt.Errorf("%q still ran when its next owner could start. With when_cut_off: stop, stop everything one "+

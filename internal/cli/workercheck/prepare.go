@@ -8,7 +8,8 @@ import (
 	"time"
 )
 
-// prepare lets another worker serve a subscription, and then drain. It stops only when the program has prepared.
+// prepare checks that the program preloads a subscription while another worker drains it. That worker stops only when
+// the program reports that it is prepared.
 func (s *scene) prepare(ctx context.Context) error {
 	offer := s.program.beats
 	if prefix, open := s.program.openRange(); open {

@@ -14,14 +14,14 @@ import (
 // workPrefix begins the lines with which a program says that its work starts or stops: "coordsvc-check: start NAME".
 const workPrefix = "coordsvc-check: "
 
-// work is one run of a handler, or one term as the leader, by the program's own lines.
+// work is one run of a handler, or one term as the leader, according to the program's output.
 type work struct {
 	name string
 	// stopped is zero while it runs.
 	started, stopped time.Time
 }
 
-// process is one start of the program.
+// process is one running instance of the program under test.
 type process struct {
 	cmd    *exec.Cmd
 	exited chan struct{}
@@ -30,7 +30,7 @@ type process struct {
 
 	mu    sync.Mutex
 	works []work
-	// remarks has its other lines, such as "asked stock paused".
+	// remarks has the program's other coordsvc-check lines, such as "asked stock paused".
 	remarks []string
 }
 
@@ -91,7 +91,7 @@ func (p *process) noteWork(line string) {
 	}
 }
 
-// said returns the ends of the remarks with a verb about a subscription.
+// said returns the rest of each remark that begins with the verb and the subscription.
 func (p *process) said(verb, name string) (ends []string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -103,7 +103,7 @@ func (p *process) said(verb, name string) (ends []string) {
 	return ends
 }
 
-// starts returns when the works of a subscription began.
+// starts returns the times at which the program started work on a subscription.
 func (p *process) starts(name string) (times []time.Time) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -115,7 +115,7 @@ func (p *process) starts(name string) (times []time.Time) {
 	return times
 }
 
-// find returns the first work that passes a test.
+// find returns the first work that matches.
 func (p *process) find(is func(work) bool) (work, bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

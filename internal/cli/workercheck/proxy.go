@@ -30,7 +30,7 @@ const (
 	otherCall
 )
 
-// message is a request of the program.
+// message is a request from the program, as the proxy recorded it.
 type message struct {
 	Group             string   `json:"group"`
 	InstanceID        string   `json:"instance_id"`
@@ -71,7 +71,7 @@ func (m *message) wasOvertakenBy(other *message) bool {
 	return err == nil && otherErr == nil && sent.Before(otherSent)
 }
 
-// vital reports whether the program's work depends on the responses to such messages.
+// vital reports whether the program's work depends on a response to this message, as for heartbeats and lease renewals.
 func (m *message) vital() bool { return m.kind == heartbeat || m.kind == acquire || m.kind == renew }
 
 type connectionKey struct{}
@@ -108,25 +108,26 @@ type fault int
 
 const (
 	noFault fault = iota
-	// These hit one heartbeat, or one attempt to lead.
+	// These faults affect a single heartbeat or attempt to lead.
 	loseResponse
 	repeatResponse
 	loseWin
-	// These hit every new request.
+	// These faults affect every new request.
 	unavailable
 	foreign
 	foreignSuccess
 	late
 	// deaf forwards the request, and drops the response.
 	deaf
-	// hanging hits the requests of one replica: the one given to hang, or else that of the next vital message.
+	// hanging affects the requests of one replica: the one passed to hang, or else the one that gets the next heartbeat
+	// or renewal.
 	hanging
-	// These faults also hit open requests. silent drops their responses, and cut closes their connections.
+	// These faults also affect open requests. silent drops their responses, and cut closes their connections.
 	silent
 	cut
 )
 
-// refusedFor is how long a cut refuses new requests. After that, it loses them.
+// refusedFor is how long the fault cut refuses new requests. After that, it drops them silently.
 const refusedFor = 1200 * time.Millisecond
 
 // lateBy is the delay of a late response. It is below the timeout of a request.
@@ -148,7 +149,8 @@ func foreignPages() []page {
 	}
 }
 
-// proxy stands for all replicas of one service.
+// proxy sits between the program and the service, and poses as several replicas. It records requests and injects
+// faults.
 type proxy struct {
 	service   *url.URL
 	transport *http.Transport
@@ -210,7 +212,7 @@ func (p *proxy) since(t time.Time) (list []message) {
 	return list
 }
 
-// admit records a request, and decides its fault. It returns a page if the proxy responds by itself.
+// admit records a request, and decides which fault to apply. It returns a response if the proxy is to answer by itself.
 func (p *proxy) admit(m *message, cancel context.CancelFunc) (fault, page) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// These stories disturb the way to the service so little that the program's work must go on.
+// These stories inject network faults that are short enough for the program's work to continue.
 
 const (
 	// A cut of shortCut must not count as a crash, with the default --disconnect-timeout of 3 s.
@@ -18,7 +18,7 @@ const (
 	longOutage = 9 * time.Second
 )
 
-// endure keeps a fault up for a while after its first hit. The program must come back afterwards, with all its work.
+// checkSurvives applies a fault for the given time, and checks that the program then reconnects with all its work.
 func (s *scene) checkSurvives(ctx context.Context, f fault, lasts time.Duration) (hit message, err error) {
 	var epoch int64
 	if s.program.candidacy != nil {
@@ -69,7 +69,7 @@ func (s *scene) awaitReturn(ctx context.Context, after time.Time) error {
 	return s.sleepUntil(ctx, time.Now().Add(lineLag/2)) // wait for the output about work that has just stopped
 }
 
-// stoppedSince returns work that the program has stopped since a message, by its lines or by its heartbeats.
+// stoppedSince returns work that the program has stopped since a message, according to its output or its heartbeats.
 func (s *scene) stoppedSince(before *message) (name string, stopped bool) {
 	if w, found := s.process.find(func(w work) bool { return w.stopped.After(before.at) }); found {
 		return w.name, true
@@ -147,14 +147,14 @@ func (s *scene) hangingReplicaAndStop(ctx context.Context) error {
 // launchWithList starts the program with the URLs of three replicas.
 func (s *scene) launchWithList(ctx context.Context, is func(*message) bool) error {
 	s.replicas = 3
-	// A program that takes no list uses up this time, so it is shorter than that of other starts.
+	// A program that does not accept a list uses up this whole timeout, so it is shorter than for other starts.
 	if err := s.launch(ctx, startWithin/2+3*s.program.startup, is); err != nil {
 		return skipError("it does not start with a comma-separated list of URLs")
 	}
 	return nil
 }
 
-// hangingReplica gives the program three URLs, and makes the one hang that it uses.
+// hangingReplica gives the program three URLs, and checks that it fails over when the one in use hangs.
 func (s *scene) hangingReplica(ctx context.Context) error {
 	if err := s.launchWithList(ctx, answered); err != nil {
 		return err

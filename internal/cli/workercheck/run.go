@@ -37,18 +37,18 @@ type Options struct {
 	Report, Output io.Writer
 }
 
-// check is one run.
+// check holds the state of one call of Run.
 type check struct {
 	Options
 
-	// program is set once the first story has ended.
+	// program describes the features that the program uses. The first story sets it.
 	program profile
-	// launching keeps the starts apart, so that they do not slow the stories that measure times.
+	// launching serialises the program's starts, so that they do not slow the stories that measure times.
 	launching chan struct{}
 	printing  sync.Mutex
 }
 
-// skipError is a story that does not apply to this program.
+// skipError means that a story does not apply to this program.
 type skipError string
 
 func (s skipError) Error() string { return string(s) }

@@ -24,7 +24,7 @@ var (
 	errSilent = errors.New("no heartbeat arrived")
 )
 
-// scene is the service, the proxy and the process of one story.
+// scene is the environment in which one story runs: a service, a proxy and the program's process.
 type scene struct {
 	*check
 	story
@@ -33,7 +33,7 @@ type scene struct {
 	proxy   *proxy
 	servers []*http.Server
 	urls    []string
-	// replicas is how many of the URLs the program gets, stopTakes how long it is asked to need for a stop.
+	// replicas is how many of the URLs the program gets. stopTakes is how long it is asked to take for a stop.
 	replicas  int
 	stopTakes time.Duration
 
@@ -78,7 +78,7 @@ func (s *scene) close() {
 	s.proxy.transport.CloseIdleConnections()
 }
 
-// launch starts the program, and waits for its first message that passes a test. A story calls it once.
+// launch starts the program, and waits for its first matching message. A story calls it once.
 func (s *scene) launch(ctx context.Context, within time.Duration, is func(*message) bool) (err error) {
 	s.launching <- struct{}{}
 	launched := sync.OnceFunc(func() { <-s.launching })
@@ -143,7 +143,7 @@ func (s *scene) awaitWork(ctx context.Context, p *profile) error {
 	return nil
 }
 
-// works reports whether the program's own lines say that some work runs.
+// works reports whether the program's output says that some work is running.
 func (s *scene) works() bool {
 	_, running := s.process.runningAt(time.Now())
 	return running
@@ -165,7 +165,8 @@ func (s *scene) awaitPhase(
 	return name, err
 }
 
-// refusal quotes the service's first refusal of a heartbeat or notification. It explains whatever else went wrong.
+// refusal returns the first error with which the service rejected one of the program's messages. That is usually the
+// cause of any other failure.
 func (s *scene) refusal() error {
 	m, found := s.find(time.Time{}, func(m *message) bool { return m.status/100 == 4 && m.kind <= acquire })
 	if !found {
@@ -180,7 +181,7 @@ func (s *scene) await(ctx context.Context, within time.Duration, holds func() bo
 	return s.poll(ctx, within+s.Slack, holds)
 }
 
-// poll tries a condition for a while, and for as long as the program runs.
+// poll waits until the condition holds. It fails if the time runs out, or the program exits.
 func (s *scene) poll(ctx context.Context, within time.Duration, holds func() bool) error {
 	deadline := time.After(within)
 	for ticks := time.Tick(100 * time.Millisecond); !holds(); {
@@ -199,7 +200,7 @@ func (s *scene) poll(ctx context.Context, within time.Duration, holds func() boo
 	return nil
 }
 
-// until lets the time pass. It fails if the program ends meanwhile.
+// sleepUntil waits until t. It fails if the program exits meanwhile.
 func (s *scene) sleepUntil(ctx context.Context, t time.Time) error {
 	select {
 	case <-time.After(time.Until(t)):
@@ -238,7 +239,7 @@ func (s *scene) find(after time.Time, is func(*message) bool) (message, bool) {
 	return message{}, false
 }
 
-// newest returns the last message that passes a test.
+// newest returns the last matching message.
 func (s *scene) newest(is func(*message) bool) (found message) {
 	for _, m := range s.proxy.since(time.Time{}) {
 		if is(&m) {

@@ -13,7 +13,7 @@ import (
 
 type object = map[string]any
 
-// service asks the service itself, past the proxy.
+// service calls the service directly, bypassing the proxy.
 type service struct {
 	url    string
 	client *http.Client
@@ -37,7 +37,7 @@ type item struct {
 	Owner        string `json:"owner"`
 }
 
-// call returns an empty response if the request fails.
+// call sends a request to the service. It returns an empty reply if that fails.
 func (s service) call(ctx context.Context, method, path string, body object) (response reply) {
 	var content io.Reader
 	if body != nil {

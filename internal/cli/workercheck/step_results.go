@@ -18,7 +18,7 @@ type stepReport struct {
 
 const errNoResults = skipError("it reports no step")
 
-// reported returns the first report of a step since an instant that passes a test, or nil.
+// reported returns the subscription's first matching step report since the given time, or nil.
 func (s *scene) reported(since time.Time, sub string, passes func(*stepReport) bool) *stepReport {
 	for _, m := range s.proxy.since(since) {
 		if report := m.saveOf(sub).Step; report != nil && passes(report) {
@@ -30,7 +30,8 @@ func (s *scene) reported(since time.Time, sub string, passes func(*stepReport) b
 
 func anyReport(*stepReport) bool { return true }
 
-// beginSteps is beginWork for a program that reports its results. It returns after the first success.
+// beginSteps is like beginWork, for a program that reports the results of steps. It returns after the first successful
+// step.
 func (s *scene) beginSteps(ctx context.Context) (sub string, first *stepReport, err error) {
 	if sub, _, err = s.beginWork(ctx); err != nil {
 		return "", nil, err

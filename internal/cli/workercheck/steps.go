@@ -11,7 +11,7 @@ import (
 	"time"
 )
 
-// longestPeriod is that of the slowest step that a story waits for.
+// maxStepPeriod is the longest period of a step that a story waits for.
 const maxStepPeriod = 10 * time.Second
 
 // save is a checkpoint in a heartbeat, or in a call for results.
@@ -64,7 +64,7 @@ func (s *scene) pauseInWork(ctx context.Context) (sub string, err error) {
 	return sub, s.sleepUntil(ctx, time.Now().Add(lineLag))
 }
 
-// resume returns once the subscription's work has started again, by the program's own lines.
+// resume resumes a subscription, and waits until the program's output shows that its work has started again.
 func (s *scene) resume(ctx context.Context, sub string) error {
 	before := len(s.process.starts(sub))
 	s.post(ctx, subscriptionPath(s.first.Group, sub)+"/resume", nil)
@@ -129,7 +129,8 @@ func (s *scene) checkpoint(ctx context.Context) error {
 	return nil
 }
 
-// lastSave fails if the program has reported a subscription's stop before the service had its last checkpoint.
+// lastSave returns a subscription's last checkpoint. It fails if the program reported the stop before the service had
+// that checkpoint.
 func lastSave(all []message, sub string) (last save, _ error) {
 	for i := range all {
 		if s := all[i].saveOf(sub); s.Sequence > last.Sequence {

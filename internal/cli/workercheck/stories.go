@@ -16,14 +16,14 @@ const (
 
 type story struct {
 	name string
-	// basic stories fail the check. The others only warn, unless the check is strict.
+	// basic is true if a failure of this story fails the check. Other stories only warn, unless the check is strict.
 	basic   bool
 	timeout time.Duration
 	needs   []precondition
 	run     func(*scene, context.Context) error
 }
 
-// need returns why a story does not apply to a program, or "".
+// precondition returns why a story does not apply to a program, or "" if it does.
 type precondition func(*profile) string
 
 func unless(reason string, has func(*profile) bool) precondition {
