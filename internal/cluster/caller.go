@@ -19,7 +19,8 @@ const (
 	// of it.
 	headerCaller = "Coordsvc-Caller"
 	headerProof  = "Coordsvc-Proof"
-	// headerNotExecuted marks the response of a replica that is not the leader, and so has done nothing.
+	// headerNotExecuted is set by a replica that has rejected a forwarded request because it is not the leader. The
+	// request is then safe to retry.
 	headerNotExecuted = "Coordsvc-Not-Begun"
 )
 
@@ -54,7 +55,7 @@ func newSigner(secret string) *signer {
 	return &signer{macs: sync.Pool{New: func() any { return hmac.New(sha256.New, []byte(secret)) }}}
 }
 
-// proof signs a caller for one request.
+// proof returns the signature of a request's method, URI and original caller.
 func (s *signer) proof(method, uri, caller string) string {
 	mac, _ := s.macs.Get().(hash.Hash)
 	defer s.macs.Put(mac)
@@ -69,8 +70,7 @@ type callerKey struct{}
 // IsForwarded reports whether a request claims to come from another replica.
 func IsForwarded(r *http.Request) bool { return len(r.Header[headerProof]) > 0 }
 
-// verify returns a forwarded request as its original caller sent it. It fails unless a replica has signed the request
-// for this leader.
+// verify checks the signature of a forwarded request, and returns the request as its original caller sent it.
 func (s *forwarder) verify(r *http.Request) (_ *http.Request, ok bool) {
 	l := s.leader.Load()
 	if l == nil || l.Secret == "" {
@@ -107,7 +107,8 @@ func ReadOnly(ctx context.Context) bool {
 	return c.readOnly
 }
 
-// MarkNotExecuted says that nothing was done, as this replica does not lead. The forwarding replica retries.
+// MarkNotExecuted marks a response as coming from a replica that is not the leader and has done nothing, so that the
+// forwarding replica retries.
 func MarkNotExecuted(w http.ResponseWriter) { w.Header().Set(headerNotExecuted, "1") }
 
 // refuseNotExecuted responds to a request that was forwarded to a replica which is not the leader.

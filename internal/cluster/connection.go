@@ -19,19 +19,20 @@ const (
 	// server's idle timeout.
 	maxIdle = 256
 	idleFor = time.Minute
-	// respondWithin ends a request on a connection that has gone silent, if its caller has no timeout. The leader
-	// begins every answer earlier: a read waits for a minute at most.
+	// responseTimeout ends a request on a dead connection if its caller has no timeout. A working leader always
+	// responds earlier, because a long poll lasts at most a minute.
 	responseTimeout = 70 * time.Second
 )
 
-// connections is the transport to the leader, in which the requesting goroutine does its own I/O. http.Transport would
-// add two goroutines to each request, which is too slow for forwarded heartbeats.
+// connPool is the http.RoundTripper for requests to the leader. The requesting goroutine does its own I/O, because
+// http.Transport would add two goroutines to each request, which is too slow for forwarded heartbeats.
 type connPool struct {
 	dialTLS    func(ctx context.Context, network, address string) (net.Conn, error)
 	repeatable func(*http.Request) bool
 	stopping   func() bool
 	idle       chan *connection
-	// tiedAt is when a connection was last tied to a caller's, in Unix nanoseconds.
+	// tiedAt is when a connection to the leader was last tied to a caller's connection, in Unix nanoseconds. See
+	// putBack.
 	tiedAt atomic.Int64
 	// generation counts the calls of closeIdle, which cannot reach the connections that are tied to callers.
 	generation atomic.Uint64
@@ -44,9 +45,9 @@ type connection struct {
 	r    *bufio.Reader
 	w    *bufio.Writer
 	host string
-	// idleSince is zero for a new one.
+	// idleSince is zero for a connection that has not been used yet.
 	idleSince time.Time
-	// generation is the pool's at idleSince.
+	// generation is the pool's generation at the time when the connection became idle.
 	generation uint64
 }
 
@@ -79,7 +80,8 @@ func (cs *connPool) RoundTrip(r *http.Request) (*http.Response, error) {
 func (c *connection) exchange(r *http.Request) (*http.Response, error) {
 	_ = c.SetDeadline(time.Now().Add(responseTimeout)) // fails only if the connection is closed
 	defer func() { _ = c.SetDeadline(time.Time{}) }()
-	// The leader may refuse a body before it is written.
+	// A write error is reported only if no response arrives, because the leader may reject a request before reading its
+	// body.
 	written := errors.Join(r.Write(c.w), c.w.Flush())
 	for {
 		resp, err := http.ReadResponse(c.r, r)
@@ -93,7 +95,8 @@ func (c *connection) exchange(r *http.Request) (*http.Response, error) {
 	}
 }
 
-// connect gives a new connection to a request that is not repeatable, because an idle one may have ended.
+// connect returns a connection for a request. A request that cannot be retried gets a new one, because an idle one may
+// have been closed.
 func (cs *connPool) connect(r *http.Request) (*connection, error) {
 	c := inboundOf(r).swapUpstream(nil) // a caller must not occupy two connections to the leader
 	if !cs.repeatable(r) {
@@ -133,8 +136,8 @@ func (cs *connPool) take() (c *connection) {
 	return c
 }
 
-// putBack puts a connection back for reuse. If the caller keeps its own connection alive, the two are tied, and close
-// together.
+// putBack returns a connection to the pool. If the caller uses keep-alive, the connection is instead tied to the
+// caller's own, so that the leader sees it close when the caller crashes.
 func (cs *connPool) putBack(c *connection, answered *http.Request) {
 	c.idleSince = time.Now()
 	c.generation = cs.generation.Load()
@@ -145,8 +148,8 @@ func (cs *connPool) putBack(c *connection, answered *http.Request) {
 	cs.put(c)
 }
 
-// closeWithCaller lets the leader see that the caller's connection has closed. A stopping replica closes that one
-// itself, which must not look like the caller's crash.
+// closeWithCaller closes a tied connection after the caller's has closed. If this replica is stopping, it closes the
+// connection in a way that the leader does not mistake for the caller's crash.
 func (c *connection) closeWithCaller() {
 	if c.pool.stopping() {
 		time.AfterFunc(coordinator.CloseWindow, func() { _ = c.Close() })
@@ -155,7 +158,7 @@ func (c *connection) closeWithCaller() {
 	_ = c.Close()
 }
 
-// shutdown returns when the process can exit without looking like a caller's crash.
+// shutdown waits until the process can exit without the leader mistaking the closed connections for crashes of workers.
 func (cs *connPool) shutdown() {
 	<-time.After(time.Until(time.Unix(0, cs.tiedAt.Load()).Add(coordinator.CloseWindow)))
 	cs.closeIdle()

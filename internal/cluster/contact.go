@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// A replica without contact to the leader must find out whether it is the only one:
+// A replica without contact to the leader must find out whether it alone is cut off:
 //
 //	its store   the leader                   the other replicas   the replica
 //	works       answers                                           forwards
@@ -18,27 +18,28 @@ import (
 //	is away     is unknown or silent         none answers         is isolated
 //	any         is unknown or silent         otherwise            stays ready, and requests wait
 //
-// An isolated replica is not ready, and refuses requests at once. Otherwise workers would wait there until the leader
-// marks them stale.
+// An isolated replica is not ready, and refuses requests at once. Otherwise workers' requests would wait there until
+// the leader marks them stale.
 
 const (
 	// statusEvery is the pause between two status reports, and searchEvery the pause while there is no contact.
 	statusEvery, searchEvery = time.Second, 250 * time.Millisecond
-	// isolatedAfter outlasts the time in which replicas disagree during a failover.
+	// isolatedAfter is how long a replica must seem cut off before it counts as isolated. It is longer than replicas
+	// disagree during a failover.
 	isolatedAfter = 2 * time.Second
 	probeTimeout  = time.Second
 	// headerContact is set in the /readyz response of a replica that leads, or has just reached the leader.
 	headerContact = "Coordsvc-Leader-Contact"
 )
 
-// suspicion records since when there may be a working leader that this replica cannot reach.
+// suspectedIsolation records since when there may be a working leader that this replica cannot reach.
 type suspectedIsolation struct {
 	since time.Time
-	// leader is the one that this replica could not reach; nil if it knew none.
+	// leader is the leader that this replica could not reach, or nil if it knew of none.
 	leader *leader
 }
 
-// keepContact sends this replica's status to the leader, and so learns whether the leader is reachable.
+// runStatusReports sends this replica's status to the leader in a loop, and so learns whether the leader is reachable.
 func (r *Replica) runStatusReports(ctx context.Context) {
 	var suspected *suspectedIsolation
 	for ctx.Err() == nil {
@@ -64,7 +65,8 @@ func (r *Replica) runStatusReports(ctx context.Context) {
 	}
 }
 
-// reachLeader reports whether a leader accepted the status. named is the one that the store names, or nil.
+// reachLeader sends a status report, and reports whether a leader accepted it. named is the leader according to the
+// store, or nil.
 func (r *Replica) reachLeader(ctx context.Context, named *leader) bool {
 	if named == nil {
 		r.unreachableSince.Store(nil)
@@ -84,8 +86,8 @@ func (r *Replica) reachLeader(ctx context.Context, named *leader) bool {
 	return accepted
 }
 
-// reachLastLeader keeps a standby working without its store. That is safe: a replica that does not lead refuses
-// forwarded requests.
+// reachLastLeader sends a status report to the last known leader, which keeps a standby working while its store is
+// down. That is safe, because a replica that is not the leader rejects forwarded requests.
 func (r *Replica) reachLastLeader(ctx context.Context) (accepted bool) {
 	last := r.last.Load()
 	if last != nil && !r.Active() && !r.opts.Elector.Health().Ready {
@@ -98,7 +100,8 @@ func (r *Replica) reachLastLeader(ctx context.Context) (accepted bool) {
 	return accepted
 }
 
-// suspect returns the suspicion that holds now, or nil.
+// checkIsolation updates the previous suspicion after a failed status report. It returns nil if this replica does not
+// seem isolated.
 func (r *Replica) checkIsolation(ctx context.Context, before *suspectedIsolation, named *leader) *suspectedIsolation {
 	switch {
 	case !r.seemsIsolated(ctx, named):
@@ -109,7 +112,7 @@ func (r *Replica) checkIsolation(ctx context.Context, before *suspectedIsolation
 	return &suspectedIsolation{since: time.Now(), leader: named}
 }
 
-// seemsAlone reports whether a leader may be working that this replica cannot reach.
+// seemsIsolated reports whether a leader may be working that this replica cannot reach.
 func (r *Replica) seemsIsolated(ctx context.Context, named *leader) bool {
 	storeAway := !r.opts.Elector.Health().Ready
 	if r.Leads() || named == nil && !storeAway { // if the store works and names no leader, there is none to reach
@@ -128,7 +131,7 @@ func (r *Replica) seemsIsolated(ctx context.Context, named *leader) bool {
 func (r *Replica) unreachableLeaderRenews() bool {
 	elector, shows := r.opts.Elector.(interface{ LeaderRenewedAt() time.Time })
 	since := r.unreachableSince.Load()
-	// A follower reads the last renewal of a dead leader a little after its death.
+	// Allow a margin, because a follower may read a leader's last renewal shortly after that leader has died.
 	return shows && since != nil && elector.LeaderRenewedAt().After(since.Add(searchEvery))
 }
 

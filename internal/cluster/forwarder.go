@@ -23,7 +23,7 @@ type forwarder struct {
 	opts      Options
 	buffers   sync.Pool
 	transport http.RoundTripper
-	// probes go to any replica, several times a second while there is no leader.
+	// probes is the transport for asking other replicas whether they have a leader.
 	probes         http.RoundTripper
 	close          func()
 	freezeDetector freezeDetector
@@ -38,15 +38,15 @@ type forwarder struct {
 	isolation        atomic.Pointer[suspectedIsolation]
 	changes          ports.Broadcast
 	unreachableSince atomic.Pointer[time.Time]
-	// failures counts requests since the last log line. Without a leader, every request fails.
+	// failures counts the failed requests since the last log line.
 	failures    atomic.Int64
 	logFailures rate.Sometimes
-	// refused is true if this replica has refused a caller at a limit, and no leader knows that yet.
+	// refused is true if this replica has rejected a request at one of its limits, and has not told the leader yet.
 	refused     atomic.Bool
 	logRefusals rate.Sometimes
 
 	stopping context.Context //nolint:containedctx // the replica's lifetime
-	// Stop ends readiness, streams and long polls. Other requests go on.
+	// Stop makes the replica not ready, and ends streams and long polls. Other requests continue.
 	Stop context.CancelFunc
 }
 
@@ -63,7 +63,7 @@ func newForwarder(o Options) *forwarder {
 	s.freezeDetector.began = time.Now()
 	s.logFailures.Interval = 10 * time.Second
 	s.logRefusals.Interval = 10 * time.Second
-	// Status reports use the pool too, so that they find silent connections before a caller does.
+	// Status reports use the pool too, so that they discover dead connections before a caller's request does.
 	mayReuse := func(r *http.Request) bool { return strings.HasPrefix(r.URL.Path, statusPath) || s.repeatable(r) }
 	pool := &connPool{
 		dialTLS: o.DialTLS, repeatable: mayReuse, idle: make(chan *connection, maxIdle),
@@ -84,10 +84,11 @@ func newForwarder(o Options) *forwarder {
 	return s
 }
 
-// overlap is how long a replaced leader may still respond to the requests that it had begun.
+// replacedLeaderGrace is how long a replaced leader may still respond to the requests that it had begun.
 const replacedLeaderGrace = 250 * time.Millisecond
 
-// setLeader takes the zero address for no leader. Only one goroutine calls it.
+// setLeader changes the leader to which requests are forwarded. The zero address means none. Only one goroutine calls
+// it.
 func (s *forwarder) setLeader(address ports.Address) {
 	l := s.last.Load()
 	if address == (ports.Address{}) {
@@ -119,7 +120,7 @@ func (s *forwarder) target() (*leader, error) {
 	return cmp.Or(s.leader.Load(), s.fallback.Load()), nil
 }
 
-// LeaderChanged returns a channel that is closed when requests next go to another leader, or to none.
+// LeaderChanged returns a channel that is closed when the forwarding target changes.
 func (s *forwarder) LeaderChanged() <-chan struct{} { return s.changes.Changed() }
 
 // forward sends a request to the leader, and copies its response. httputil.ReverseProxy would be too slow for forwarded
@@ -179,7 +180,7 @@ func (s *forwarder) repeatable(r *http.Request) bool {
 	return s.opts.Contract.Repeatable(r.Method, strings.TrimPrefix(r.URL.EscapedPath(), s.opts.BasePath))
 }
 
-// streaming sends each write at once, with its own deadline instead of the server's.
+// flushingWriter flushes each write at once, with its own deadline instead of the server's.
 type flushingWriter struct {
 	http.ResponseWriter
 	control *http.ResponseController

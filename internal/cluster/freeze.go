@@ -7,10 +7,9 @@ import (
 )
 
 const (
-	// pauseAfter is the gap between two ticks that means that the process was paused. A request that has waited less is
-	// still current.
+	// minFreezeGap is the gap between two ticks from which the process counts as having been frozen.
 	minFreezeGap = time.Second
-	// backlog is how long after a pause a replica still reads requests that had queued up.
+	// freezeBacklogWindow is how long after a freeze a replica still reads requests that queued up during it.
 	freezeBacklogWindow = 250 * time.Millisecond
 )
 
@@ -41,7 +40,7 @@ func (p *freezeDetector) tick() {
 	p.ticked.Store(now)
 }
 
-// since reports whether a pause ended after an instant.
+// frozeSince reports whether the process has been frozen at any time since at.
 func (p *freezeDetector) frozeSince(at time.Time) bool {
 	if int64(time.Since(p.began))-p.ticked.Load() > int64(minFreezeGap) {
 		p.tick()

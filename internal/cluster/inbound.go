@@ -8,11 +8,11 @@ import (
 	"sync"
 )
 
-// A worker that dies between two held heartbeats has no request open. Only its idle connection shows the crash, and a
-// standby must forward that too.
+// A worker that crashes between two long-polling heartbeats has no open request. Only the close of its idle connection
+// shows the crash, so a standby must pass that close on to the leader.
 
-// headerKeepAlive is "true" if the caller keeps its connections open while it runs. Others, like curl in a loop, close
-// them after each answer.
+// headerKeepAlive is "true" if the caller keeps its connections open while it runs. Other callers, like curl in a loop,
+// close them after each response.
 const headerKeepAlive = "Coordsvc-Keep-Alive"
 
 // Inbounds tracks a server's incoming connections. The zero value is ready for use.
@@ -27,20 +27,20 @@ type inbound struct {
 	// closed can be true during a request: with HTTP/2, a handler can outlast its connection.
 	closed  bool
 	onClose func()
-	// upstream is the idle connection to the leader that carried this caller's last answer.
+	// upstream is the idle connection to the leader that carried this caller's last response.
 	upstream *connection
 }
 
 type inboundKey struct{}
 
-// Accepted is the server's ConnContext.
+// ConnContext registers a new connection. Use it as http.Server.ConnContext.
 func (s *Inbounds) ConnContext(ctx context.Context, conn net.Conn) context.Context {
 	in := new(inbound)
 	s.byConn.Store(conn, in)
 	return context.WithValue(ctx, inboundKey{}, in)
 }
 
-// Changed is the server's ConnState.
+// ConnState notices that a connection has closed. Use it as http.Server.ConnState.
 func (s *Inbounds) ConnState(conn net.Conn, state http.ConnState) {
 	if state != http.StateClosed && state != http.StateHijacked {
 		return
@@ -51,8 +51,8 @@ func (s *Inbounds) ConnState(conn net.Conn, state http.ConnState) {
 	}
 }
 
-// OnCallerClose sets the function that runs when a request's connection closes, in place of an earlier one. It does
-// nothing if that close would say nothing about the caller.
+// OnCallerClose sets the function that is called when the request's connection closes, replacing any earlier one. It
+// does nothing unless KeepsAlive(r).
 func OnCallerClose(r *http.Request, f func()) {
 	in := inboundOf(r)
 	if in == nil || !KeepsAlive(r) {
@@ -67,7 +67,8 @@ func OnCallerClose(r *http.Request, f func()) {
 	}
 }
 
-// KeepsAlive reports whether a request's connection lasts as long as its caller. A proxy closes its own at any time.
+// KeepsAlive reports whether the request's connection stays open as long as its caller runs, so that a close means that
+// the caller has exited. That is not true behind a proxy.
 func KeepsAlive(r *http.Request) bool {
 	for _, ofProxies := range []string{"X-Forwarded-For", "X-Forwarded-Proto", "X-Real-Ip", "Forwarded", "Via"} {
 		if r.Header[ofProxies] != nil {
@@ -77,13 +78,15 @@ func KeepsAlive(r *http.Request) bool {
 	return !r.Close && strings.EqualFold(r.Header.Get(headerKeepAlive), "true")
 }
 
-// inboundOf returns nil for a request that has no connection, like a status report.
+// inboundOf returns the connection on which a request arrived. It returns nil for a request made by this replica, like
+// a status report.
 func inboundOf(r *http.Request) *inbound {
 	in, _ := r.Context().Value(inboundKey{}).(*inbound)
 	return in
 }
 
-// swapUpstream ties a connection to this one, or none. It returns the connection that is no longer tied, if any.
+// swapUpstream ties a connection to the leader to this caller's connection, and returns the one that was tied before.
+// Either may be nil.
 func (in *inbound) swapUpstream(c *connection) (loose *connection) {
 	if in == nil {
 		return c

@@ -14,9 +14,10 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model"
 )
 
-// A lifeline is a direct connection that a worker never closes while it runs: see the package monitor. The leader
-// answers its one request. The replica that has accepted the connection then watches it, and reports its close to
-// the leader of that time. So a lifeline outlasts a failover, and a standby's own crash reports nothing.
+// A lifeline is an idle connection that a worker keeps open while it runs, so that its close reveals a crash at once
+// (see package monitor). The leader responds to the request that opens it. The replica that accepted the connection
+// then watches it, and reports its close to whichever replica leads by then. So a lifeline survives a failover, and the
+// crash of a standby is not taken for a worker's.
 const (
 	LifelinePath = "/v1/lifelines"
 	closedPath   = statusPath + "/closed-lifeline"
@@ -44,7 +45,8 @@ func (h *bufferedResponse) Header() http.Header { return h.header }
 // WriteHeader implements http.ResponseWriter.
 func (h *bufferedResponse) WriteHeader(status int) { h.status = status }
 
-// serveLifeline takes a direct connection away from the HTTP server, which would keep its buffers and its stack.
+// serveLifeline handles a request for a lifeline. It hijacks the connection, because the HTTP server would keep buffers
+// and a goroutine stack for it.
 func (r *Replica) serveLifeline(w http.ResponseWriter, in *http.Request) {
 	answer := bufferedResponse{header: w.Header(), status: http.StatusOK}
 	r.route(&answer, in, LifelinePath)
@@ -71,15 +73,17 @@ func (r *Replica) serveLifeline(w http.ResponseWriter, in *http.Request) {
 	go func() { //nolint:contextcheck // it outlasts the request, and must not keep its memory
 		closedByWorker := r.awaitClose(conn)
 		server.ConnState(conn, http.StateClosed) // so that the server no longer counts it towards its connection limit
-		// If the write has met a reset, the read sees only an end.
+		// If the write failed with a reset, the read sees only EOF, which is then no clean close.
 		if closedByWorker && failure == nil {
 			r.reportClose(line)
 		}
 	}()
 }
 
-// awaitClose returns true if the other end has closed a connection, without a reset and without sending anything.
+// awaitClose waits until a connection ends. It returns true if the other end closed it without a reset and without
+// sending anything.
 func (r *Replica) awaitClose(conn net.Conn) (clean bool) {
+	// Read below TLS, because only a process that is still alive sends close_notify.
 	if secure, is := conn.(*tls.Conn); is {
 		conn = secure.NetConn()
 	}
@@ -90,7 +94,8 @@ func (r *Replica) awaitClose(conn net.Conn) (clean bool) {
 	return errors.Is(err, io.EOF)
 }
 
-// reportClose tries once. If that fails, the worker's other timeouts apply.
+// reportClose tells the leader that a lifeline has closed. It does not retry, because the worker's heartbeat timeout
+// applies anyway.
 func (r *Replica) reportClose(line lifeline) {
 	if r.Leads() {
 		r.recordLifelineClose(line)

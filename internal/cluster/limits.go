@@ -5,10 +5,10 @@ import (
 	"syscall"
 )
 
-// A replica at one of its own limits refuses callers, and cannot know which of them are workers. So the leader marks
-// no worker stale meanwhile. A standby reports its refusals to the leader with its next status.
+// A replica that has reached one of its limits rejects requests, some of which may be heartbeats. So the leader marks
+// no worker stale meanwhile. A standby reports its rejections to the leader with its next status.
 
-// NoteRefusal records that this replica could not let a caller in. limit names the cause for the log.
+// RecordRejection records that this replica has rejected a request at one of its limits. limit names it for the log.
 func (s *forwarder) RecordRejection(limit string) {
 	s.opts.OnRejected()
 	s.opts.Coordinator.CallerRefused()
@@ -18,7 +18,7 @@ func (s *forwarder) RecordRejection(limit string) {
 	})
 }
 
-// noteOwnLimit records a refusal if a request could not be forwarded because of a limit of this replica.
+// recordIfLocalLimit calls RecordRejection if a request could not be forwarded because of a limit of this replica.
 func (s *forwarder) recordIfLocalLimit(err error) {
 	switch {
 	case errors.Is(err, errTooMany):
@@ -30,7 +30,7 @@ func (s *forwarder) recordIfLocalLimit(err error) {
 	}
 }
 
-// noteStandbyRefusal acts on a status that reports refusals, while this replica leads.
+// recordStandbyRejection is called on the leader when a standby reports that it has rejected requests.
 func (s *forwarder) recordStandbyRejection(identity string) {
 	s.opts.Coordinator.CallerRefused()
 	s.logRefusals.Do(func() {

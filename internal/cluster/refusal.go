@@ -53,8 +53,8 @@ func (s *forwarder) refuse(w http.ResponseWriter, r *http.Request, detail string
 
 func acceptsHTML(r *http.Request) bool { return strings.Contains(r.Header.Get("Accept"), "text/html") }
 
-// UnavailableResponse is the 503 for a request that the service cannot handle now. A browser gets a page with the
-// Causes, which reloads itself.
+// UnavailableResponse is the 503 response for a request that the service cannot handle now. A browser gets a page that
+// lists the Causes and reloads itself.
 type UnavailableResponse struct {
 	Detail, BasePath string
 	Causes           []string
@@ -81,7 +81,8 @@ func (f UnavailableResponse) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	_ = unavailablePage.Execute(w, f) // the caller may have gone
 }
 
-// refusalPage needs only the dashboard's static files and the manual, which each replica serves itself.
+// unavailablePage is the HTML page for a 503. It links only to static files and the manual, which every replica serves
+// without a leader.
 //
 //nolint:gochecknoglobals // constant
 var unavailablePage = template.Must(template.New("").Parse(`<!doctype html>

@@ -15,7 +15,7 @@ import (
 // Status is what a replica sends to the leader every second.
 type Status struct {
 	Identity string `json:"identity"`
-	// Run is a random id of the process.
+	// Run is a random ID of the replica's process.
 	Run       string             `json:"run"`
 	URL       string             `json:"url,omitempty"`
 	Version   string             `json:"version,omitempty"`
@@ -23,23 +23,23 @@ type Status struct {
 	Parts     []model.PartHealth `json:"parts"`
 	// ReplicaURL is where the other replicas reach it; URL is for people.
 	ReplicaURL string `json:"replica_url,omitempty"`
-	// Refused is true if it has refused a caller at one of its limits since its last accepted status.
+	// Refused is true if the replica has rejected a request at one of its limits since its last accepted status.
 	Refused bool `json:"refused,omitempty"`
-	// Barred is true while it stays out of elections, because another process has the same identity.
+	// Barred is true while the replica stays out of elections, because another process has the same identity.
 	Barred bool `json:"barred,omitempty"`
-	// SentAt is by its own clock.
+	// SentAt is the time of sending, by the sender's clock.
 	SentAt time.Time `json:"said_at"`
 }
 
 // statusReply is the leader's response to a Status.
 type statusReply struct {
 	Replicas int `json:"replicas"`
-	// URLs are where the standbys are reached.
+	// URLs are the addresses of the standbys.
 	URLs []string `json:"urls,omitempty"`
 	// Twin is the address of another process with the same identity, or nil.
 	Twin *string `json:"twin,omitempty"`
-	// Contested is true if a process at another address has just reported under that identity. That may be a dead
-	// predecessor, unless Rival is true too.
+	// Contested is true if a process at another address has recently reported with the same identity. That may be a
+	// predecessor that has died. Rival is true if both have been running at the same time.
 	Contested bool `json:"contested,omitempty"`
 	Rival     bool `json:"rival,omitempty"`
 }
@@ -47,7 +47,7 @@ type statusReply struct {
 const (
 	// replicaTimeout is how long a replica may be out of contact with the leader.
 	replicaTimeout = 15 * time.Second
-	// livingWithin is how recently a process must have reported to count as a rival for its identity.
+	// rivalWindow is how recently another process with the same identity must have reported to count as still running.
 	rivalWindow = statusEvery + statusTimeout
 	// maxSkew is the difference of clocks that is logged.
 	maxSkew = time.Second
@@ -63,11 +63,12 @@ type registry struct {
 	others map[string]received
 	// reply is the leader's last response.
 	reply statusReply
-	// barredUntil outlasts a change of leader, because the next leader does not know of the duplicate identity at once.
+	// barredUntil is until when this replica stays out of elections. It survives a change of leader, because the next
+	// leader does not know of the duplicate identity at once.
 	barredUntil time.Time
 	// admitted becomes true with the first response that reports no duplicate of this replica's identity.
 	admitted bool
-	// urls are those of the newest reply that this replica sent or received. They outlast its term.
+	// urls are the replicas' addresses from the newest statusReply. They are kept after the leader's term ends.
 	urls    []string
 	logSkew rate.Sometimes
 }
@@ -112,7 +113,7 @@ func (r *registry) receive(w Status) statusReply {
 	return a
 }
 
-// compare notes in the reply if another process has the sender's identity.
+// checkDuplicate records in the reply whether another process has the sender's identity.
 func (a *statusReply) checkDuplicate(sender, other *received) {
 	if other.Run == sender.Run || other.Identity != sender.Identity {
 		return
@@ -121,14 +122,14 @@ func (a *statusReply) checkDuplicate(sender, other *received) {
 	if overlap {
 		a.Twin = new(other.URL)
 	}
-	// Beside a barred twin, the first installation can still restart its replicas.
+	// A duplicate that is already barred does not count, so that the original installation can restart its replicas.
 	if !other.Barred && other.ReplicaURL != sender.ReplicaURL && sender.at.Sub(other.at) <= rivalWindow {
 		a.Contested = true
 		a.Rival = a.Rival || overlap
 	}
 }
 
-// list counts and names the replicas that have reported lately.
+// list returns a reply with the number and addresses of the replicas that have reported recently.
 func (r *registry) list(now time.Time) statusReply {
 	r.forget(now)
 	r.urls = nil
@@ -155,7 +156,7 @@ func (r *registry) forget(now time.Time) {
 	}
 }
 
-// recordReply notes what the leader said.
+// recordReply stores the leader's reply to this replica's status.
 func (r *registry) recordReply(a statusReply) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -174,7 +175,7 @@ func (r *registry) recordReply(a statusReply) {
 	r.urls = a.URLs
 }
 
-// reset forgets earlier terms. Living replicas report within seconds.
+// reset forgets the replicas known from earlier terms. Those that still run report again within seconds.
 func (r *registry) reset() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -182,7 +183,7 @@ func (r *registry) reset() {
 	r.reply = statusReply{}
 }
 
-// HasTwin reports whether another process uses this replica's identity.
+// HasDuplicate reports whether another process uses this replica's identity.
 func (r *registry) HasDuplicate() bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -197,7 +198,7 @@ func (r *registry) barred() (until time.Time, now bool) {
 	return r.barredUntil, !time.Now().After(r.barredUntil)
 }
 
-// prolongBar starts a bar's time again, if one is in force.
+// prolongBar extends the time for which this replica stays out of elections, if it is doing so.
 func (r *registry) prolongBar() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -206,8 +207,8 @@ func (r *registry) prolongBar() {
 	}
 }
 
-// notAdmitted says why this replica has not been ready yet, or is "". A replica that came first stays ready beside its
-// twin, so that a second installation cannot take the first one down.
+// admissionProblem returns why this replica has never been ready yet, or "". Once ready, a replica stays ready if a
+// duplicate of its identity appears, so that a second installation cannot take the first one down.
 func (r *registry) admissionProblem() string {
 	r.mu.Lock()
 	defer r.mu.Unlock()

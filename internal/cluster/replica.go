@@ -27,7 +27,7 @@ type Options struct {
 	BasePath    string
 	// Self describes this replica to the leader.
 	Self Status
-	// URL says where the other replicas reach this one.
+	// URL returns the address at which the other replicas reach this one.
 	URL func(context.Context) string
 	// Clustered is false for a single replica on the embedded store.
 	Clustered bool
@@ -37,11 +37,11 @@ type Options struct {
 	Wait   time.Duration
 	Logger *slog.Logger
 	Tracer trace.Tracer
-	// Forwarded counts a forwarded request.
+	// OnForwarded is called after each forwarded request, for metrics.
 	OnForwarded func(answered bool)
-	// Refused counts a caller that a limit of this replica has kept out.
+	// OnRejected is called when a limit of this replica rejects a request, for metrics.
 	OnRejected func()
-	// Causes returns what a caller may know about why there is no leader, in sentences.
+	// Causes returns the reasons why there is no leader, as far as the request's caller may see them.
 	Causes func(*http.Request) []string
 	// DialTLS connects to replicas with https:// URLs.
 	DialTLS func(ctx context.Context, network, address string) (net.Conn, error)
@@ -54,18 +54,18 @@ type Replica struct {
 
 	// Handler serves the API and the dashboard. Set it before the first request.
 	Handler http.Handler
-	// active is true from when this replica serves a term until it learns of a newer one.
+	// active is true from the start of this replica's term as leader until it learns of a newer term.
 	active atomic.Bool
 	term   atomic.Pointer[context.Context]
-	// doubtedAt is when an active replica stopped leading; nil while it leads.
+	// leaseLapsedAt is when an active replica failed to renew its leadership in time. It is nil while it leads.
 	leaseLapsedAt atomic.Pointer[time.Time]
-	// contactAt is when the leader last accepted a status; nil if the newest one failed.
+	// contactAt is when the leader last accepted a status report. It is nil if the last report failed.
 	contactAt atomic.Pointer[time.Time]
-	// replicaURL is the result of Options.URL. Only keepContact uses it.
+	// replicaURL caches the result of Options.URL. Only runStatusReports uses it.
 	replicaURL string
 }
 
-// New returns a replica that knows no leader before Run runs.
+// New returns a replica. Call Run to track the leader.
 func New(o Options) *Replica {
 	r := &Replica{forwarder: newForwarder(o), registry: newRegistry(o.Self, o.Logger)}
 	r.term.Store(&r.stopping)
@@ -74,7 +74,7 @@ func New(o Options) *Replica {
 
 const (
 	shutdownPath = "/v1/shutdowns"
-	// shutdownWithin is longer than a leader waits for its store.
+	// shutdownTimeout limits the forwarding of a shutdown notification. It is longer than a leader waits for its store.
 	shutdownTimeout = 10 * time.Second
 )
 
@@ -88,7 +88,7 @@ func (r *Replica) ServeHTTP(w http.ResponseWriter, in *http.Request) {
 	r.route(w, in, path)
 }
 
-// route is the one place that decides which replica answers a request.
+// route decides whether this replica handles a request itself or forwards it to the leader.
 func (r *Replica) route(w http.ResponseWriter, in *http.Request, path string) {
 	readsPage := (in.Method == http.MethodGet || in.Method == http.MethodHead) && !strings.HasPrefix(path, "/v1/")
 	switch {
@@ -117,6 +117,7 @@ func (r *Replica) serveForwarded(w http.ResponseWriter, in *http.Request, path s
 	switch {
 	case !signed || !r.Leads() || r.freezeDetector.frozeRecently():
 		refuseNotExecuted(w)
+	// The signature alone is not enough, because a standby signs every forwarded request.
 	case path == statusPath && original.RemoteAddr == replicaCaller:
 		r.serveStatus(w, in)
 	case path == closedPath && original.RemoteAddr == replicaCaller:
@@ -126,17 +127,18 @@ func (r *Replica) serveForwarded(w http.ResponseWriter, in *http.Request, path s
 	}
 }
 
-// Active reports whether this replica served the newest term that it knows of.
+// Active reports whether this replica was the leader of the newest term that it knows of, even if its lease has lapsed.
 func (r *Replica) Active() bool { return r.active.Load() }
 
-// Leads reports whether it still serves that term.
+// Leads reports whether this replica is the leader and is serving requests.
 func (r *Replica) Leads() bool { return r.Active() && r.opts.Elector.IsLeader() }
 
 // Term returns a context that ends with this replica's newest term, or with Stop. Streams and long polls end with it,
 // so that their callers move to the next leader.
 func (r *Replica) Term() context.Context { return *r.term.Load() }
 
-// AsOf is the time of the data that the last leader shows while there is no leader. It is zero otherwise.
+// AsOf returns the time at which this replica stopped leading, while it still shows its old data because there is no
+// new leader. It returns zero otherwise.
 func (r *Replica) AsOf() time.Time {
 	if !r.Active() || r.opts.Elector.IsLeader() {
 		return time.Time{}
@@ -144,7 +146,8 @@ func (r *Replica) AsOf() time.Time {
 	return *cmp.Or(r.leaseLapsedAt.Load(), new(time.Now()))
 }
 
-// Run tracks the leader until ctx ends. It calls lead at the start of each own term, and stop at its end.
+// Run tracks the leader until ctx ends. It calls lead whenever this replica becomes the leader, and the returned stop
+// function when that term ends.
 func (r *Replica) Run(ctx context.Context, lead func() (stop func())) error {
 	var beside, ending sync.WaitGroup
 	defer r.close()
@@ -175,7 +178,7 @@ func (r *Replica) Run(ctx context.Context, lead func() (stop func())) error {
 	}
 }
 
-// trackUntil hands each change of the leader to the forwarder, until a condition holds or ctx ends.
+// trackUntil passes each change of the leader to the forwarder, until done returns true or ctx ends.
 func (r *Replica) trackUntil(ctx context.Context, done func() bool) {
 	for ctx.Err() == nil {
 		changed := r.opts.Elector.Changed()

@@ -16,20 +16,21 @@ import (
 	"go.opentelemetry.io/otel/trace"
 )
 
-// maxKept is how much of a body is buffered for a retry.
+// maxBufferedBody is the number of bytes of a request body that are buffered for a retry.
 const maxBufferedBody = 1 << 20
 
-// The pause between two attempts at one leader grows by a quarter, because thousands of requests may wait for it.
+// These bound the delay between two attempts to reach the same leader. It grows by a quarter each time, because
+// thousands of requests may be retrying.
 const firstPause, longestPause = 20 * time.Millisecond, 250 * time.Millisecond
 
-// DeservesSpan is false for a stream. A request that waits on purpose, such as a held heartbeat, gets a span only in
-// its caller's trace. Otherwise most traces would be those of idle workers, and would show nothing but the wait.
+// ShouldTrace reports whether a request should get a span. A stream gets none. A long poll gets one only if its caller
+// is tracing, because otherwise most traces would show nothing but idle workers waiting.
 func ShouldTrace(r *http.Request) bool {
 	waits := isLongLived(r) || strings.HasSuffix(r.URL.Path, "/v1/heartbeats/held")
 	return !wantsStream(r) && (!waits || r.Header.Get("Traceparent") != "")
 }
 
-// traced forwards a request in a span between the caller's and the leader's.
+// forwardTraced forwards a request inside a span, which links the caller's span to the leader's.
 func (s *forwarder) forwardTraced(r *http.Request) (*http.Response, error) {
 	if s.opts.Tracer == nil || !ShouldTrace(r) {
 		return s.retry(r)
@@ -84,6 +85,7 @@ func (s *forwarder) retry(r *http.Request) (*http.Response, error) {
 			if r.Context().Err() != nil || !s.repeatable(r) {
 				return nil, fmt.Errorf("%w: %w", errLost, err)
 			}
+			// A long poll has waited long enough, so restart only its wait for a leader.
 			if r.URL.Query().Has(paramSeen) {
 				r = withoutWaiting(r)
 				arrived = time.Now()
@@ -118,7 +120,7 @@ func (s *forwarder) isReplacedWithin(ctx context.Context, l *leader, limit time.
 	return false
 }
 
-// await returns the leader as soon as there is one.
+// awaitLeader returns the leader as soon as there is one, or an error at the deadline.
 func (s *forwarder) awaitLeader(ctx context.Context, until time.Time) (*leader, error) {
 	if l, err := s.target(); l != nil || err != nil {
 		return l, err
@@ -142,7 +144,7 @@ func (s *forwarder) awaitLeader(ctx context.Context, until time.Time) (*leader, 
 	}
 }
 
-// send makes one attempt at one leader. It is given up when that one is replaced.
+// send makes one attempt to forward a request to l. The attempt is cancelled if l stops being the leader.
 func (s *forwarder) send(r *http.Request, l *leader, kept []byte, whole bool) (*http.Response, error) {
 	ctx, cancel := context.WithCancelCause(r.Context())
 	unwatch := context.AfterFunc(l.replaced, func() { cancel(errNoLeader) })
@@ -167,7 +169,7 @@ func (s *forwarder) send(r *http.Request, l *leader, kept []byte, whole bool) (*
 	return resp, nil
 }
 
-// addressed returns the request with one leader's address, signed for that leader.
+// requestFor returns a copy of the request that is addressed and signed for the leader l.
 func (s *forwarder) requestFor(r *http.Request, l *leader, kept []byte, whole bool) *http.Request {
 	r.URL.Scheme, r.URL.Host, _ = strings.Cut(l.URL, "://")
 	if s.stopping.Err() != nil { // this replica's exit must not look like the caller's crash
@@ -189,7 +191,7 @@ func (s *forwarder) requestFor(r *http.Request, l *leader, kept []byte, whole bo
 	return r
 }
 
-// body is a streamed response, which ends cleanly if this replica ends the stream.
+// streamBody is the body of a streamed response. It returns EOF instead of an error if this replica ends the stream.
 type streamBody struct {
 	io.ReadCloser
 
@@ -212,7 +214,7 @@ func (b *streamBody) Close() error {
 	return b.ReadCloser.Close()
 }
 
-// keep buffers a request's body up to maxKept. whole is true if that is all of it.
+// bufferBody reads up to maxBufferedBody bytes of a request's body. whole is true if that is all of it.
 func bufferBody(r *http.Request) (kept []byte, whole bool, err error) {
 	if r.Body == nil || r.Body == http.NoBody {
 		return nil, true, nil
@@ -236,7 +238,8 @@ func isStream(resp *http.Response) bool {
 	return strings.HasPrefix(resp.Header.Get("Content-Type"), "text/event-stream")
 }
 
-// paramWait is how long a read waits for a change. A heartbeat with paramSeen waits until its answer differs.
+// These query parameters make a request a long poll. paramWait is how long a read waits for a change, and a heartbeat
+// with paramSeen waits until its response would differ.
 const paramWait, paramSeen = "wait", "seen"
 
 // isLongLived reports whether a request is a stream or a long poll.

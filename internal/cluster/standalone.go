@@ -23,12 +23,13 @@ type Standalone struct {
 	takeEpoch ports.EpochSource
 	log       *slog.Logger
 	health    atomic.Pointer[model.PartHealth]
-	// fence is nil between terms. epoch is that of the newest term.
+	// fence is nil while this replica does not lead. epoch is that of the newest term.
 	fence atomic.Pointer[model.Fence]
 	epoch atomic.Uint64
 }
 
-// NewStandalone returns an elector that does not lead yet. Requests that waited for a term are sent to url.
+// NewStandalone returns an elector that does not lead yet. url is this replica's own address, to which requests go that
+// arrived before it led.
 func NewStandalone(identity, url string, epoch ports.EpochSource, log *slog.Logger) *Standalone {
 	e := &Standalone{identity: identity, takeEpoch: epoch, log: log.With("component", "elector")}
 	e.address = ports.Address{URL: url, Secret: rand.Text()}

@@ -16,7 +16,7 @@ const (
 	statusTimeout = 2 * time.Second
 )
 
-// sendStatus reports this replica's status to l. It fails if l does not respond, and is not accepted if l is not the
+// sendStatus sends this replica's status to l. It returns an error if l does not respond, and false if l is not the
 // leader.
 func (r *Replica) sendStatus(ctx context.Context, l *leader) (accepted bool, err error) {
 	ctx, cancel := context.WithTimeout(ctx, statusTimeout)
@@ -46,10 +46,11 @@ func (r *Replica) sendStatus(ctx context.Context, l *leader) (accepted bool, err
 	return accepted, nil
 }
 
-// replicaCaller stands for the address in a replica's own requests. Those that it forwards have a real one.
+// replicaCaller is the caller's address in the requests that a replica makes itself. Forwarded requests have a real
+// address.
 const replicaCaller = "replica"
 
-// post sends a report of this replica to a leader.
+// post sends a JSON report from this replica to the leader.
 func (r *Replica) post(ctx context.Context, l *leader, path string, report any) (*http.Response, error) {
 	text, err := json.Marshal(report)
 	if err != nil {
@@ -92,7 +93,8 @@ func (r *Replica) ownURL(ctx context.Context) string {
 	return r.replicaURL
 }
 
-// otherURLs are those of the replicas that the leader listed last. A leader of version e4b7771 lists none.
+// otherURLs returns the addresses of the other replicas, from the leader's last reply. A leader of version e4b7771
+// lists none.
 func (r *Replica) otherURLs() []string {
 	urls := r.knownURLs()
 	if last := r.last.Load(); last != nil && !slices.Contains(urls, last.URL) {
