@@ -1,5 +1,5 @@
 // Package consulelector elects one leader among replicas through a Consul session that locks one key. Package elector
-// has the states and the timing.
+// has the election logic and its timing.
 //
 // A renewal renews the session, and checks that the session still holds the key. Consul lets no session lock the key
 // within LockDelay of a session's end, which is longer than TrustWindow. A release frees the key explicitly and is not

@@ -23,14 +23,14 @@ type Options struct {
 	Key string
 	// Identity is this replica's stable unique name.
 	Identity string
-	// Installation is as in elector.Options.
+	// Installation identifies this deployment of coordsvc. See elector.Options.
 	Installation string
 	// URL returns the address at which the other replicas reach this one. It is called before each term, and may be
 	// nil.
 	URL func(ctx context.Context) string
 	// Epoch allocates a new term's epoch, in the first transaction after the lock is acquired.
 	Epoch ports.EpochSource
-	// Keys are as in elector.Options.
+	// Keys returns the keys that encrypt the leader's secret. See elector.Options.
 	Keys func() seal.Keys
 	// SessionTTL ends the session of a replica that is gone (10 s, Consul's minimum, to 24 h); Consul takes up to
 	// twice as long. See https://developer.hashicorp.com/consul/api-docs/session.
@@ -41,7 +41,7 @@ type Options struct {
 	// Abstain is how long Run stays out of the election after Release, so that another replica takes over. The default
 	// is 5 s.
 	Abstain time.Duration
-	// RequestTimeout is as in elector.Options. It replaces the timeout of a read too.
+	// RequestTimeout overrides the timeouts for taking, freeing and reading the lock, if it is set.
 	RequestTimeout time.Duration
 	// CheckListen is the host:port at which Run serves a health check for Consul's agent. The session is bound to that
 	// check, so a killed replica is replaced within about two seconds, and a frozen one within five. The token then
