@@ -10,11 +10,12 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// auditWithin is short, because a handoff and a backup are remedies for a store that does not answer.
+// auditWithin is how long an action waits for its audit record. It is short, because a handoff or a backup must also
+// work when the store does not respond.
 const auditWithin = time.Second
 
-// auditUnstored adds an action to the audit that changes no record. If the store does not answer, the action goes
-// ahead, and the record follows if this term lasts.
+// auditAction writes an audit record for an action that changes no stored record, such as a backup. If the store does
+// not respond, the action goes ahead, and the record is written later if this replica still leads.
 func (c *Coordinator) auditAction(ctx context.Context, what model.Change) {
 	by := author.Of(ctx)
 	if by == nil {
@@ -35,18 +36,20 @@ func (c *Coordinator) auditAction(ctx context.Context, what model.Change) {
 	}
 }
 
-// TokenFile is the version of the token file that is in force.
+// TokenFile gives access to the token file that is currently loaded.
 type TokenFile interface {
-	// Since changes with each version.
+	// Since returns when the current version was loaded.
 	Since() time.Time
-	// Entries have keys that stay the same from version to version.
+	// Entries returns the file's entries, by keys that stay the same from version to version.
 	Entries() map[string]audit.TokenFileEntry
 }
 
-// tokenFileEvery is well below the second for which each version of the file is in force.
+// tokenFileEvery is how often the token file is compared with its audited copy. It is well below the one second for
+// which each version is in use at least, so no version is missed.
 const tokenFileEvery = 250 * time.Millisecond
 
-// auditTokenFile audits the token file's changes until ctx ends, and first those that were made before this term.
+// auditTokenFile audits changes of the token file until ctx ends. It begins with those that were made before this
+// replica became the leader.
 func (c *Coordinator) auditTokenFile(ctx context.Context) {
 	var audited *time.Time
 	for tick := time.Tick(tokenFileEvery); ; {

@@ -36,9 +36,9 @@ func (c *Coordinator) ReceiveShutdown(ctx context.Context, n model.Shutdown) err
 
 var errPremature = fmt.Errorf("%w: it is older than the connection, so it waits for a heartbeat of the peer", model.ErrUnavailable)
 
-// isPremature reports whether a notification that waited in the broker cannot be judged yet. Its worker may have
-// restarted under the same id since. The rules then ignore the notification, but only a heartbeat shows that. A
-// placed worker's next process runs nothing unasked, so its notification need not wait.
+// mustAwaitHeartbeat reports whether a shutdown notification that was queued in the broker must wait for its worker's
+// next heartbeat. The worker may have restarted under the same id since, which would make the notification obsolete. A
+// placed worker's new process runs nothing unasked, so its notification need not wait.
 func (c *Coordinator) mustAwaitHeartbeat(n *model.Shutdown) bool {
 	timeout := c.rules.Timeout(n.Group)
 	name := state.Name(n.Group, n.InstanceID)
@@ -67,5 +67,5 @@ func (c *Coordinator) BusDown(reason error) {
 	c.opts.Logger.Warn("message bus unavailable; stale detection paused for its peers", "error", reason)
 }
 
-// BusStillDown updates the cause of an outage, which its alarm names.
+// BusStillDown updates the reason for an ongoing outage of the bus, which its alarm shows.
 func (c *Coordinator) BusStillDown(reason error) { c.monitor.BusDown(reason) }

@@ -29,14 +29,16 @@ func commit[T any](ctx context.Context, c *Coordinator, lane string, change func
 	return submit(ctx, c, c.ledger.Do, lane, change)
 }
 
-// record is commit for a fact, such as a worker's message. It is stored even if the caller no longer waits.
+// commitDetached is like commit, but the change is stored even if ctx ends first. It is for facts that must not be
+// lost, such as a worker's message.
 func commitDetached[T any](
 	ctx context.Context, c *Coordinator, lane string, change func(*state.Draft) (T, error),
 ) (T, error) {
 	return submit(ctx, c, c.ledger.Record, lane, change)
 }
 
-// withoutWaiting returns the context for a record whose result the caller does not need.
+// withoutWaiting returns a context that is already cancelled, so that commitDetached queues its change and returns
+// immediately.
 func withoutWaiting(ctx context.Context) context.Context {
 	ctx, cancel := context.WithCancel(ctx)
 	cancel()
@@ -49,7 +51,7 @@ func submit[T any](
 ) (T, error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, c.opts.StoreTimeout, errSlow)
 	defer cancel()
-	// After a timeout, the writer may still be setting the variable answer. So read it only on success.
+	// After a timeout, the writer may still be writing to response. So read it only on success.
 	response := new(T)
 	if trace.SpanContextFromContext(ctx).IsValid() { // a request without a trace does not start one
 		var span trace.Span
@@ -100,7 +102,7 @@ type createResult[T any] struct {
 	created bool
 }
 
-// id is an identifier in a request, with the JSON pointer at which an error is reported.
+// idField is an identifier in a request, with the JSON pointer at which an error is reported.
 type idField struct{ pointer, value string }
 
 // checkIDs validates identifiers, and returns one error that lists all invalid ones.

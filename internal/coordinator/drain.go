@@ -21,7 +21,7 @@ type ShutdownReply struct {
 	TimeRemaining time.Duration
 	// NeverSeen is true if the service has no heartbeat from the peer.
 	NeverSeen bool
-	// Warnings are about the notification's keys and its group.
+	// Warnings point out mistyped keys in the notification, and a group that looks wrong.
 	Warnings []string
 }
 
@@ -69,13 +69,14 @@ func (c *Coordinator) HandleShutdown(ctx context.Context, n model.Shutdown) (Shu
 	return reply, nil
 }
 
-// announce stores a shutdown notification that came over HTTP or the bus, and builds the reply.
+// storeShutdown stores a shutdown notification that came over HTTP or the bus, and builds the reply.
 func (c *Coordinator) storeShutdown(ctx context.Context, n *model.Shutdown) (reply ShutdownReply, err error) {
 	type result struct {
 		outcome model.Outcome
 		peer    *state.Peer
 	}
 	name := state.Name(n.Group, n.InstanceID)
+	// A later heartbeat must not be merged into an earlier one, and so overtake the notification.
 	c.reports.stopMerging(repeatKey{n.Group, n.InstanceID, n.Incarnation})
 	done, err := commitDetached(ctx, c, n.Group, func(d *state.Draft) (result, error) {
 		notice := *n

@@ -30,7 +30,7 @@ type Lease struct {
 	GroupInBody bool
 }
 
-// The limits of a lease's duration.
+// These limit the duration of a lease.
 const (
 	minElectionTTL = time.Second
 	maxElectionTTL = time.Hour
@@ -99,10 +99,11 @@ func (c *Coordinator) AcquireElection(ctx context.Context, t Lease) (e query.Ele
 				return createResult[*state.Election]{d.Elections.Get(state.Name(stored.Group, stored.Name)), false}, nil
 			}
 		}
-		// EndInheritedTerm may have ended a term in the default group, so look the election up again.
+		// ExpireInheritedLease may have ended a term in the default group, so look the election up again.
 		is, leads, refused := c.rules.Elections().Acquire(d, electionOf(&d.State, &t), t.Identity, t.TTL)
 		if leads {
-			// Expiries come last in a ledger entry. The old lease must not end the term that this response grants.
+			// Expired leases are handled last in a ledger entry, so replace the old lease now. Otherwise its expiry
+			// could end the term that this response grants.
 			c.monitor.Leases.Replace(state.Name(is.Group, is.Name), t.TTL)
 		}
 		return createResult[*state.Election]{is, leads}, refused
@@ -151,8 +152,8 @@ func (c *Coordinator) RenewElection(ctx context.Context, t Lease) (query.Electio
 	return c.reader.DescribeElection(current), nil
 }
 
-// renew restarts an election's lease in memory, without a write. It returns false if the lease has expired or ended, or
-// if this replica is a standby by now.
+// renewLease restarts an election's lease in memory, without a write. It returns false if the lease has expired or
+// ended, or if this replica is a standby by now.
 func (c *Coordinator) renewLease(current *state.Election) bool {
 	name := state.Name(current.Group, current.Name)
 	// The election may get a new leader at any moment, and then this call renews the wrong lease. So check after the

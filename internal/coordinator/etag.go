@@ -53,7 +53,7 @@ func etag(r *HeartbeatReply) string {
 	return strconv.FormatUint(h.sum.Sum64(), 36)
 }
 
-// digest is a hash that all replicas compute alike.
+// digest is a hash that gives the same result on every replica.
 type digest struct{ sum xxhash.Digest }
 
 func (h *digest) text(all ...string) {

@@ -13,7 +13,7 @@ import (
 
 const maxImported = 1000
 
-// Import is a part of a group's export.
+// Import is one batch of a group's export, which is to be imported.
 type Import struct {
 	Group         string
 	Subscriptions []state.ExportedSubscription
@@ -22,14 +22,16 @@ type Import struct {
 	DryRun        bool
 }
 
-// Imported is its effect. NeedsHandoff is true if this cluster's tokens may be below those of the export's cluster.
+// ImportResult counts what an import has changed. NeedsHandoff is true if this cluster's fencing tokens may be lower
+// than those of the exporting cluster.
 type ImportResult struct {
 	placement.ImportCounts
 
 	NeedsHandoff bool
 }
 
-// Import takes several ledger entries. So after an error, a part may be stored, and the caller repeats it.
+// Import stores a batch of an export. That can take several ledger entries, so after an error a part may be stored, and
+// the caller should repeat the call.
 func (c *Coordinator) Import(ctx context.Context, in Import) (ImportResult, error) {
 	err := cmp.Or(c.checkIDs(idField{"/group", in.Group}), c.checkImport(&in))
 	if err != nil {

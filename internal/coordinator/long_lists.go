@@ -8,28 +8,30 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model"
 )
 
-// A worker answers each new list with a heartbeat that repeats all its names. In a mass start, each ledger entry gives
-// every worker a few more names, so whole lists would crowd out the writer. Long lists therefore share a budget, and
-// a worker that waits for its turn gets the changes of many entries at once.
+// A worker responds to each new subscription list with a heartbeat that repeats all its subscriptions. In a mass start,
+// every ledger entry adds a few to each list, and those heartbeats would overload the writer. So long lists are
+// rate-limited, and a worker that has to wait gets the changes of many entries at once.
 const (
 	longList = 100
-	// nameCost allows 10,000 names a second.
+	// nameCost is the rate limiter's cost for one name in a list, which allows 10,000 names a second.
 	nameCost = 100 * time.Microsecond
 	// listBurst is how much unused budget is kept, so that a single crash in a large fleet moves its work at once.
 	listBurst = 5 * time.Second
-	// longestListWait is short against a heartbeat timeout.
+	// longestListWait is the longest that a list is delayed. It is well below a heartbeat timeout.
 	longestListWait = 5 * time.Second
 )
 
 type listLimiter struct {
 	mu sync.Mutex
-	// spentUntil is when the budget will have paid for all turns so far.
+	// spentUntil is the time at which the budget will have recovered from all lists so far.
 	spentUntil time.Time
-	// turns has the times that workers wait for. A turn outlasts a request, which a busy worker keeps replacing.
+	// turns has the time at which each waiting worker may get its list. It is kept across requests, because a busy
+	// worker keeps replacing its request.
 	turns map[string]time.Time
 }
 
-// until books a turn unless the worker has one, and returns how far off it is. A result of 0 uses the turn up.
+// reserve returns how long a worker must wait for its list, and reserves a slot if it has none. A result of 0 consumes
+// the reservation.
 func (p *listLimiter) reserve(now time.Time, worker string, names int) time.Duration {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -50,8 +52,9 @@ func (p *listLimiter) reserve(now time.Time, worker string, names int) time.Dura
 	return turn.Sub(now)
 }
 
-// longListOf returns how many subscriptions a worker owns, or 0 if every reply must have its list. Under
-// when_cut_off: stop, each reply lets the worker run its last list for another timeout.
+// rateLimitedListSize returns the length of a worker's subscription list if that list is rate-limited, and otherwise 0.
+// Under when_cut_off: stop, no list is delayed, because each response lets the worker run its last list for another
+// timeout.
 func (c *Coordinator) rateLimitedListSize(hb *model.Heartbeat) int {
 	v := c.View()
 	names := v.Placements.Count(hb.Group, hb.InstanceID)
@@ -67,16 +70,16 @@ func (c *Coordinator) untilListIsDue(hb *model.Heartbeat, reply *HeartbeatReply)
 		return 0
 	}
 	names := c.rateLimitedListSize(hb)
-	// A draining worker has a deadline.
+	// Never delay the list of a draining worker, which has a deadline.
 	if names == 0 || reply.Outcome == model.OutcomeIgnoredStale || reply.Status == model.StatusDraining {
 		return 0
 	}
 	return c.lists.reserve(c.opts.Now(), reply.name, names)
 }
 
-// omitKnownList leaves only the revision of a list whose etag the worker has quoted. The worker must ask for that,
-// because it must still follow the revision: that is how a restore of the store shows. The etag does not cover the
-// details of starts and stops, or what a new leader supports, so those lists are sent again.
+// omitKnownList replaces a long list in the reply by its revision, if the worker's etag shows that it has the list and
+// it has asked for that. The revision is still needed to detect a restore of the store. A list with starts or stops, or
+// from a new leader, is always sent, because the etag does not cover those details.
 func (c *Coordinator) omitKnownList(hb *model.Heartbeat, seen string, reply *HeartbeatReply) {
 	list := reply.List
 	if !hb.KeepsList || reply.ETag != seen || list == nil || uint64(hb.Follows) <= reply.term ||

@@ -7,8 +7,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// EditMembers adds, changes and removes members. Many take several ledger entries. So after an error, a part of the
-// edit may be stored, and the caller repeats it.
+// EditMembers adds, changes and removes members. A large edit takes several ledger entries, so after an error a part
+// may be stored, and the caller should repeat the call.
 func (c *Coordinator) EditMembers(ctx context.Context, group string, e model.MemberEdit) (model.MemberCounts, error) {
 	if err := c.opts.Limits.CheckMemberEdit(group, e); err != nil {
 		return model.MemberCounts{}, err
@@ -17,7 +17,8 @@ func (c *Coordinator) EditMembers(ctx context.Context, group string, e model.Mem
 		counts model.MemberCounts
 		rest   model.MemberEdit
 	}
-	// Each part causes a heartbeat of every worker that gets a member. Behind those, the next part would wait for them.
+	// Use a separate queue. Each part of the edit causes heartbeats from many workers, and in the group's queue the
+	// next part would wait behind them.
 	lane := state.Name(group, "members")
 	done := progress{rest: e}
 	for done.rest.Len() > 0 {

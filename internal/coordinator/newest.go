@@ -12,25 +12,26 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// A worker repeats a request that the writer has not reached in time. If each copy stayed in the queue, a short backlog
-// would grow without end. So a newer request takes the place of the one that it repeats.
+// A worker retries a request if the writer has not processed it in time. If every retry stayed in the queue, a short
+// backlog would grow without limit. So a retry replaces the queued request that it repeats.
 
-// repeatKey identifies the requests of one process that repeat one another.
+// repeatKey identifies the requests of one process that may replace each other.
 type repeatKey struct{ lane, instanceID, incarnation string }
 
-// request is the content of a worker's request.
+// supersedable is the content of a request that a newer one can replace.
 type supersedable[R any] interface {
-	// covers reports whether an earlier request is needless beside this one.
+	// supersedes reports whether this request makes an earlier one unnecessary.
 	supersedes(earlier R) bool
 }
 
-// newest has at most one waiting command for each key.
+// coalescer merges a worker's repeated requests, so that at most one command for each key is queued.
 type coalescer[R supersedable[R], T any] struct {
 	mu      sync.Mutex
 	waiting map[repeatKey]*sharedCommand[R, T]
 }
 
-// sharedCommand is applied once, at the turn of its first request. All its requests get that result.
+// sharedCommand is the one queued command for several merged requests. It runs at the position of the first request,
+// and all of them get its result.
 type sharedCommand[R, T any] struct {
 	content R
 	// change is nil once the writer has taken it. Only the writer uses result and err.
@@ -39,8 +40,8 @@ type sharedCommand[R, T any] struct {
 	err    error
 }
 
-// record applies a change, or another with the same key: a later one that covers it, or an earlier one that it does not
-// cover.
+// submit queues a change, and returns its result. If a command with the same key is already queued, the two are merged:
+// the new change replaces the old one if it supersedes it, and is dropped otherwise.
 func (n *coalescer[R, T]) submit(
 	ctx context.Context, c *Coordinator, key repeatKey, content R, change func(*state.Draft) (T, error),
 ) (T, error) {
@@ -86,7 +87,7 @@ func (n *coalescer[R, T]) take(key repeatKey, shared *sharedCommand[R, T]) func(
 	return change
 }
 
-// seal makes the next request with a key wait for a turn of its own.
+// stopMerging makes the next request with a key queue a command of its own.
 func (n *coalescer[R, T]) stopMerging(key repeatKey) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -100,7 +101,8 @@ func (n *coalescer[R, T]) reset() {
 	n.waiting = nil
 }
 
-// report is the place of a heartbeat among those of its process. Each repeats that worker's whole state.
+// heartbeatOrder orders the heartbeats of one process. Each heartbeat has the worker's whole state, so a later one
+// supersedes an earlier one.
 type heartbeatOrder struct {
 	follows int64
 	sentAt  time.Time
@@ -126,7 +128,8 @@ func (l saveList) supersedes(earlier saveList) bool {
 	})
 }
 
-// isConfirmedBy is false if the receipts are those of another request.
+// isConfirmedBy reports whether the receipts belong to these saves, and not to another request that was merged with
+// them.
 func (l saveList) isConfirmedBy(receipts []model.Receipt) bool {
 	same := func(r model.Receipt, s model.Save) bool { return r.SaveID == s.SaveID }
 	return slices.EqualFunc(receipts, l[:min(len(receipts), len(l))], same)

@@ -22,7 +22,7 @@ type Options struct {
 	Store ledger.Store
 	// StoreKind is the name of the store's engine in health reports.
 	StoreKind string
-	// LeaseSettings is as in monitor.Options.
+	// LeaseSettings names the settings that let a leader outlast a slow store, for the text of an alarm.
 	LeaseSettings string
 	// Origin names this service in its backups.
 	Origin ledger.Origin
@@ -35,7 +35,7 @@ type Options struct {
 	JournalSize int
 	// AuditSize is how many records the audit keeps (10,000).
 	AuditSize int
-	// TokenFile is audited; nil for none.
+	// TokenFile is the token file whose changes are audited, or nil.
 	TokenFile TokenFile
 	// AutoAssign has the groups whose unclaimed orphans are assigned automatically.
 	AutoAssign map[string]AutoAssign

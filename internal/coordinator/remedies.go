@@ -27,8 +27,8 @@ func checkRemedy(m model.Remedy) error {
 	return nil
 }
 
-// Remedy applies an operator's order to subscriptions of a group, and returns those that it changed. Many subscriptions
-// take several ledger entries. So after an error, some of them may be changed.
+// Remedy applies an operator's action, such as a pause, to subscriptions of a group, and returns those that it changed.
+// A large selection takes several ledger entries, so after an error some may have been changed.
 func (c *Coordinator) Remedy(ctx context.Context, group string, names []string, m model.Remedy) ([]string, error) {
 	if err := checkRemedy(m); err != nil {
 		return nil, err
@@ -50,7 +50,7 @@ func (c *Coordinator) Remedy(ctx context.Context, group string, names []string, 
 	return changed, nil
 }
 
-// RemedyOne applies an operator's order to one subscription, and returns that subscription.
+// RemedyOne applies an operator's action, such as a pause, to one subscription, and returns that subscription.
 func (c *Coordinator) RemedyOne(ctx context.Context, k model.SubscriptionKey, m model.Remedy) (query.Placement, error) {
 	if err := cmp.Or(
 		checkRemedy(m),
@@ -79,7 +79,7 @@ func (c *Coordinator) RemedyOne(ctx context.Context, k model.SubscriptionKey, m 
 	return c.reader.DescribePlacement(v, cmp.Or(v.Placements.Get(name), edited)), nil
 }
 
-// Choose returns the names for which a list of names and ranges stands. It fails if the group lacks one of them.
+// ExpandNames expands a list of names and ranges into subscription names. It fails if the group lacks one of them.
 func (c *Coordinator) ExpandNames(group string, patterns []string) ([]string, error) {
 	if err := c.opts.Limits.CheckPatterns("/subscriptions", patterns); err != nil {
 		return nil, err

@@ -93,7 +93,7 @@ func (c *Coordinator) Run(ctx context.Context) error {
 	}
 }
 
-// beginAgain is how long the leader waits after a store error, before it reloads the store and serves again.
+// beginAgain is how long the leader waits after a store error before it reloads the store and serves again.
 const beginAgain = 100 * time.Millisecond
 
 // load loads the store, unless that has just been done for this session. After a failed write, it must be loaded again.
@@ -181,7 +181,8 @@ func (c *Coordinator) Tick() {
 	c.monitor.RecordWriterDelay(c.writerDelay())
 }
 
-// writerDelay is how far the writer is behind. An outage of the store is no overload, and has its own rules.
+// writerDelay returns how long the oldest command has waited for the writer. It returns 0 during an outage of the
+// store, which is handled separately from overload.
 func (c *Coordinator) writerDelay() time.Duration {
 	if c.ledger.StoreOutage() != nil {
 		return 0

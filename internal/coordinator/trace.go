@@ -23,8 +23,8 @@ func traceparent(ctx context.Context) string {
 	return carrier["traceparent"]
 }
 
-// troubleTraces starts the traces of crashes, failed runs and alarms, which no traced request causes. Only the ledger's
-// writer uses it.
+// problemTracer starts traces for crashes, failed runs and alarms, which do not result from any traced request. Only
+// the ledger's writer uses it.
 type problemTracer struct {
 	tracer trace.Tracer
 	// entry is the number of the ledger entry to which the traces in byWorker belong.

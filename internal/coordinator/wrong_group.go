@@ -7,11 +7,11 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// searchedGroups bounds the cost of one notification from an unknown worker.
+// searchedGroups limits how many groups are searched for the sender of a notification that names an unknown worker.
 const searchedGroups = 1000
 
-// warnOfWrongGroup logs and returns a warning if a notification's worker, which has sent no heartbeat in that group,
-// runs in another group that the sender may see.
+// warnOfWrongGroup logs and returns a warning if a notification names a worker that is unknown in its group, but runs
+// in another group that the sender may see.
 func (c *Coordinator) warnOfWrongGroup(n *model.Shutdown) []string {
 	v := c.View()
 	for _, group := range v.Groups().First(searchedGroups) {

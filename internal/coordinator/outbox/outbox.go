@@ -46,7 +46,7 @@ type Outbox struct {
 	assignments chan *state.Assignment
 
 	mu sync.Mutex
-	// owed has the processes whose serve lists must be published.
+	// pending has the processes whose subscription lists are waiting to be published.
 	pending    map[process]bool
 	listQueued ports.Broadcast
 }
@@ -67,7 +67,8 @@ func New(o Options) *Outbox {
 	}
 }
 
-// Reset drops the queued serve lists at the start of a term. They would answer heartbeats that a restored store lacks.
+// Reset drops the queued subscription lists when this replica becomes the leader. They may be responses to heartbeats
+// that a restored store does not have.
 func (o *Outbox) Reset() { o.takePending() }
 
 // Stored queues the assignments that a ledger entry created, and the serve lists that it changed.
@@ -86,8 +87,8 @@ func (o *Outbox) Stored(d *state.Draft) {
 	}
 }
 
-// Answer queues the serve list of a heartbeat's sender, unless the heartbeat shows that it already follows that list.
-// A worker with when_cut_off: stop always gets its list, because it stops without one.
+// RespondTo queues the serve list of a heartbeat's sender, unless the heartbeat shows that it already follows that
+// list. A worker with when_cut_off: stop always gets its list, because it stops without one.
 func (o *Outbox) RespondTo(hb *model.Heartbeat) {
 	list := o.opts.Rules.Placement().ServeList(o.opts.View(), o.opts.Now(), hb.Key(), hb.Incarnation)
 	if list != nil && (list.StopWhenCutOff || !hasAppliedList(hb, list)) {
@@ -95,7 +96,8 @@ func (o *Outbox) RespondTo(hb *model.Heartbeat) {
 	}
 }
 
-// follows reports whether a heartbeat has a list's latest change, and runs exactly the list's subscriptions.
+// hasAppliedList reports whether a heartbeat acknowledges a list's latest change, and runs exactly the list's
+// subscriptions.
 func hasAppliedList(hb *model.Heartbeat, list *model.ServeList) bool {
 	if hb.Follows == 0 || uint64(hb.Follows) < list.Changed {
 		return false
