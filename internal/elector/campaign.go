@@ -19,7 +19,7 @@ const (
 	pollInterval = 50 * time.Millisecond
 	// longPoll limits one blocking read, and so how long a follower keeps naming a leader while the store is silent.
 	longPoll = 3 * time.Second
-	// loadingTimeout bounds a renewal while the store is loaded.
+	// loadingTimeout limits each renewal of the lock while a new leader loads the store.
 	loadingTimeout = 5 * time.Second
 )
 
@@ -29,7 +29,7 @@ const (
 	maxAttemptWait = 5 * time.Second
 )
 
-// Retries returns the waits after consecutive failures of a lock's engine.
+// NewBackOff returns the backoff for consecutive failures of the store that holds the lock.
 func NewBackOff() *backoff.ExponentialBackOff {
 	return &backoff.ExponentialBackOff{
 		InitialInterval: 100 * time.Millisecond, MaxInterval: maxAttemptWait, Multiplier: 2,
@@ -43,8 +43,8 @@ func (e *Elector) Run(ctx context.Context) error {
 	return e.campaign(ctx)
 }
 
-// campaign goes through the states until ctx ends. A missing key ends it only at the start. Later, the key file may
-// still be on its way.
+// campaign takes part in elections until ctx ends. A missing encryption key is fatal only at the start, because later
+// the key file may be in the middle of an update.
 func (e *Elector) campaign(ctx context.Context) error {
 	retry := NewBackOff()
 	for ctx.Err() == nil {
@@ -68,8 +68,8 @@ func (e *Elector) campaign(ctx context.Context) error {
 	return nil
 }
 
-// round goes through the states once. It resets retry when it sees another leader. After an error, maxWait limits
-// the wait before the next round.
+// campaignOnce waits for the lock to be free, tries to take it, and leads until the term ends. It resets retry when it
+// sees another leader. After an error, maxWait limits the wait before the next attempt.
 func (e *Elector) campaignOnce(ctx context.Context, retry backoff.BackOff) (maxWait time.Duration, err error) {
 	e.mu.Lock()
 	t := e.term
@@ -85,7 +85,6 @@ func (e *Elector) campaignOnce(ctx context.Context, retry backoff.BackOff) (maxW
 	return maxAttemptWait, err
 }
 
-// lead waits for the term's end.
 func awaitTermEnd(ctx context.Context, t *term) {
 	select {
 	case <-t.done:
@@ -106,6 +105,7 @@ func (e *Elector) watchLeader(ctx context.Context, retry backoff.BackOff) error 
 			e.observe(LockState{}) // the leader is unknown now
 			return err
 		}
+		// Otherwise this replica's old session would hold the lock until its TTL ends.
 		if own := e.abandoned.Load(); own != nil && own.Session == seen.Session {
 			cleanup, cancel := e.detachedContext(ctx)
 			err = e.free(cleanup, *own)
@@ -132,14 +132,14 @@ func (e *Elector) watchLeader(ctx context.Context, retry backoff.BackOff) error 
 	return nil
 }
 
-// abstains returns for how much longer this replica stays out of the election.
+// abstentionLeft returns for how much longer this replica stays out of the election.
 func (e *Elector) abstentionLeft() time.Duration {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	return max(time.Until(e.abstainUntil), time.Until(e.barredUntil))
 }
 
-// observe notes what a follower read.
+// observe records the lock state that a follower has read.
 func (e *Elector) observe(seen LockState) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -174,8 +174,8 @@ func (e *Elector) observe(seen LockState) {
 	}
 }
 
-// compete takes the lock, unless another replica holds it. It reports the leadership only after it has taken the epoch,
-// and frees the lock if that fails.
+// tryLead takes the lock, unless another replica holds it. It then loads the store to get the term's epoch, and frees
+// the lock if that fails.
 func (e *Elector) tryLead(ctx context.Context) (bool, error) {
 	if held, err := e.readLock(ctx); err != nil || held {
 		return false, err
@@ -206,20 +206,20 @@ func (e *Elector) tryLead(ctx context.Context) (bool, error) {
 	return false, err
 }
 
-// look reads the lock once.
+// readLock reads the lock once, and reports whether it is held.
 func (e *Elector) readLock(ctx context.Context) (held bool, err error) {
 	seen, err := e.options.Lock.Read(ctx, 0, 0)
 	e.observe(seen)
 	return seen.Session != "", err
 }
 
-// free remembers the session, so that watchLeader tries again if this fails.
+// free releases the lock. It remembers the session, so that watchLeader can try again if this fails.
 func (e *Elector) free(ctx context.Context, fence model.Fence) error {
 	e.abandoned.Store(&fence)
 	return e.options.Lock.Free(ctx, fence.Session, Holder{Identity: e.options.Identity, Epoch: fence.Epoch})
 }
 
-// enter takes the epoch, announces it to the followers, and begins the term.
+// startLeading gets the term's epoch, announces it to the followers, and begins the term.
 func (e *Elector) startLeading(ctx context.Context, fence *model.Fence, h Holder) error {
 	epoch, err := e.takeEpoch(ctx, *fence)
 	if err != nil {
@@ -237,7 +237,7 @@ func (e *Elector) startLeading(ctx context.Context, fence *model.Fence, h Holder
 	return nil
 }
 
-// takeEpoch renews the session while the store is loaded, and gives up when the lock is lost.
+// takeEpoch loads the store to get the term's epoch. It renews the lock meanwhile, and gives up if the lock is lost.
 func (e *Elector) takeEpoch(ctx context.Context, fence model.Fence) (uint64, error) {
 	ctx, end := context.WithCancelCause(ctx)
 	var renewing sync.WaitGroup
@@ -254,7 +254,7 @@ func (e *Elector) takeEpoch(ctx context.Context, fence model.Fence) (uint64, err
 	return e.options.Epoch(ctx, fence.Session)
 }
 
-// Pause waits for d or the end of ctx.
+// Sleep waits for d, or until ctx ends.
 func Sleep(ctx context.Context, d time.Duration) {
 	timer := time.NewTimer(d)
 	defer timer.Stop()

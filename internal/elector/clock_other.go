@@ -6,5 +6,5 @@ import "time"
 
 var start = time.Now()
 
-// Elapsed may stand still while the machine sleeps.
+// Elapsed returns a monotonic time. On this platform it may stand still while the machine sleeps.
 func Elapsed() time.Duration { return time.Since(start) }

@@ -16,13 +16,13 @@ import (
 
 const (
 	defaultAcquireTimeout = 10 * time.Second
-	// releaseTimeout bounds Release, whatever the engine does.
+	// releaseTimeout limits how long Release waits for the store.
 	releaseTimeout = 2 * time.Second
 )
 
 var errReleased = errors.New("released")
 
-// Elector is the ports.Elector on a Lock.
+// Elector implements ports.Elector on top of a Lock.
 type Elector struct {
 	ports.Broadcast
 
@@ -41,7 +41,7 @@ type Elector struct {
 	leader  string
 	epoch   uint64
 	address ports.Address
-	// renewal is that of the newest LockState, and renewedAt when it was first read.
+	// renewal is the lock's last seen renewal token, and renewedAt is when that was first read.
 	renewal   string
 	renewedAt time.Time
 	// cancelAttempt ends the running TryAcquire; nil when there is none.
@@ -74,7 +74,7 @@ func New(o Options) *Elector {
 // Identity implements ports.Elector.
 func (e *Elector) Identity() string { return e.options.Identity }
 
-// IsLeader implements ports.Elector. It asks the clock, not the engine.
+// IsLeader implements ports.Elector. It checks the time of the last renewal, and sends no request.
 func (e *Elector) IsLeader() bool {
 	_, leads := e.Fence()
 	return leads
@@ -90,7 +90,7 @@ func (e *Elector) Fence() (model.Fence, bool) {
 	return e.term.fence, true
 }
 
-// CurrentLeader implements ports.Elector. A leader whose renewal is overdue does not name itself.
+// CurrentLeader implements ports.Elector. On a leader whose renewal is overdue, it returns "".
 func (e *Elector) CurrentLeader() string {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -128,8 +128,8 @@ func (e *Elector) Epoch() uint64 {
 	return e.epoch
 }
 
-// TryAcquire makes one attempt. It waits out a lock-delay, but not another leader. Only the requests to the Lock time
-// out: taking the epoch loads the store, which may be large.
+// TryAcquire makes one attempt to become the leader. It waits for Consul's lock-delay to pass, but not for another
+// leader to stop. Only the requests to the Lock time out, because loading a large store may take long.
 func (e *Elector) TryAcquire(ctx context.Context) (bool, error) {
 	ctx, release := context.WithCancelCause(ctx)
 	defer release(nil)
@@ -200,7 +200,7 @@ func (e *Elector) Release(ctx context.Context) error {
 	return nil
 }
 
-// Bar keeps Run from competing until a time. It does not end a term.
+// Bar keeps this replica out of elections until the given time. It does not end a current term.
 func (e *Elector) Bar(until time.Time) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -212,7 +212,7 @@ func (e *Elector) Health() model.PartHealth { return *e.health.Load() }
 
 const notAsked = "the election has not been read yet"
 
-// setHealth notes the outcome of a request, and logs the beginning and the end of an outage.
+// setHealth records the outcome of a request to the store, and logs the beginning and the end of an outage.
 func (e *Elector) setHealth(err error) {
 	if errors.Is(err, errReleased) || errors.Is(err, context.Canceled) {
 		return

@@ -6,16 +6,16 @@ import (
 	"time"
 )
 
-// LeaseTimer lets a standby time a lease that the engine does not end. It never compares two machines' clocks: a lease
-// lasts from when this replica first read its newest renewal.
+// LeaseTimer lets a standby decide when a lease has expired, for stores that do not expire leases themselves. It never
+// compares two machines' clocks: a lease starts when this replica first reads its newest renewal.
 type LeaseTimer struct {
 	mu      sync.Mutex
 	renewal []any
 	since   time.Duration
 }
 
-// ExpiresAt returns the Elapsed at which a lease of the holder's length ends. Compare it with a reading from before the
-// request that returned the renewal. If any of the renewal's values has changed, the lease begins again.
+// ExpiresAt returns when the lease expires, on the clock of Elapsed. The lease starts again whenever the renewal values
+// differ from the last call's. Compare the result with a time taken before the renewal was read.
 func (t *LeaseTimer) ExpiresAt(length time.Duration, renewal ...any) time.Duration {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -26,7 +26,8 @@ func (t *LeaseTimer) ExpiresAt(length time.Duration, renewal ...any) time.Durati
 	return t.since + length
 }
 
-// Restart is for a read that has failed. After an outage, the holder gets a whole lease to renew.
+// Restart starts the lease again. Call it after a failed read, so that the holder gets a whole lease to renew after an
+// outage.
 func (t *LeaseTimer) Restart() {
 	t.mu.Lock()
 	defer t.mu.Unlock()

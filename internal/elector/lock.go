@@ -30,7 +30,7 @@ type Lock interface {
 	Free(ctx context.Context, session string, h Holder) error
 }
 
-// Holder is the leader as standbys see it.
+// Holder describes the leader. It is stored in the lock, where the standbys read it.
 type Holder struct {
 	Identity string `json:"identity"`
 	// Epoch is 0 while the leader loads the store.
@@ -41,7 +41,7 @@ type Holder struct {
 
 // LockState is the result of a Read.
 type LockState struct {
-	// Session holds the lock. It is "" if the lock is free.
+	// Session is the session that holds the lock, or "" if the lock is free.
 	Session string
 	Holder  Holder
 	Index   uint64
@@ -56,12 +56,14 @@ type Options struct {
 	Kind string
 	// Identity is this replica's stable unique name.
 	Identity string
-	// Installation is published with the address.
+	// Installation identifies the deployment of coordsvc that this replica belongs to. It is published with the
+	// address.
 	Installation string
 	// URL returns the address at which the standbys reach this replica. The elector calls it before each term.
 	URL   func(ctx context.Context) string
 	Epoch ports.EpochSource
-	// Keys encrypt the leader's secret in the lock. If it is nil, the elector does not look at that secret.
+	// Keys returns the keys that encrypt the leader's signing secret in the lock. If it is nil, the secret is stored as
+	// it is.
 	Keys func() seal.Keys
 	// TrustWindow is how long a renewal lets this replica lead. It must be longer than RenewEvery, and shorter than the
 	// time after which the Lock admits another session.
@@ -75,15 +77,16 @@ type Options struct {
 	Logger  *slog.Logger
 }
 
-// DefaultAbstain is the time that the API documents for a handoff.
+// DefaultAbstain is the default of Options.Abstain. The API documents it for a handoff.
 const DefaultAbstain = 5 * time.Second
 
-// Within returns a context for a request to the store, with a timeout.
+// WithTimeout returns a context for a request to the store, with a timeout.
 func WithTimeout(ctx context.Context, d time.Duration) (context.Context, context.CancelFunc) {
 	return context.WithTimeoutCause(ctx, d, fmt.Errorf("no answer within %v: %w", d, model.ErrUnavailable))
 }
 
-// Outliving returns a context for a request that must reach the store even if this replica stops meanwhile.
+// DetachedContext returns a context with a timeout that ignores ctx's cancellation, for a request that must reach the
+// store even while this replica stops.
 func DetachedContext(ctx context.Context) (context.Context, context.CancelFunc) {
 	return WithTimeout(context.WithoutCancel(ctx), releaseTimeout)
 }
@@ -92,7 +95,7 @@ func (e *Elector) acquireTimeout() time.Duration {
 	return cmp.Or(e.options.RequestTimeout, defaultAcquireTimeout)
 }
 
-// outliving is Outliving with the elector's own timeout.
+// detachedContext is like DetachedContext, with the elector's own timeout.
 func (e *Elector) detachedContext(ctx context.Context) (context.Context, context.CancelFunc) {
 	return WithTimeout(context.WithoutCancel(ctx), cmp.Or(e.options.RequestTimeout, releaseTimeout))
 }

@@ -16,25 +16,27 @@ const (
 	sealedName   = "leader"
 )
 
-// sealedLock encrypts the secret with which the replicas sign forwarded requests.
+// sealedLock wraps a Lock, and encrypts the secret in it with which the replicas sign forwarded requests.
 type sealedLock struct {
 	Lock
 
 	keys      func() seal.Keys
 	announced atomic.Pointer[announcement]
-	// opened is the last secret that was read. A Lock may cache it for a whole session, and so outlast its key.
+	// opened caches the last decrypted secret. A Lock may return the same ciphertext for a whole session, even after
+	// its key was removed.
 	opened atomic.Pointer[decryptedSecret]
 }
 
 type decryptedSecret struct{ sealed, secret string }
 
-// announcement is what the lock has, and under which key.
+// announcement is the holder that was last written to the lock, with the ID of the key that encrypted its secret.
 type announcement struct {
 	session, key string
 	holder       Holder
 }
 
-// Take stores no secret, because followers ignore a leader that still loads. Its key may yet prove to be wrong.
+// Take implements Lock. It stores no secret yet, because this replica's key may turn out to be wrong, and followers
+// ignore a leader that is still loading.
 func (l *sealedLock) Take(ctx context.Context, h Holder) (string, bool, error) {
 	h.Secret = ""
 	return l.Lock.Take(ctx, h)
@@ -54,7 +56,8 @@ func (l *sealedLock) Announce(ctx context.Context, session string, h Holder) err
 	return err
 }
 
-// Renew also announces the secret again after a change of the key, so that the old key can be removed during a term.
+// Renew implements Lock. After a key rotation it also re-encrypts the secret, so that the old key can be removed during
+// a term.
 func (l *sealedLock) Renew(ctx context.Context, session string) error {
 	if err := l.Lock.Renew(ctx, session); err != nil {
 		return err

@@ -9,15 +9,15 @@ import (
 	"github.com/coordsvc/coordsvc/internal/ports"
 )
 
-// term is one tenure of the lock. Its fields are guarded by the elector's lock.
+// term is one period in which this replica holds the lock. Its fields are guarded by the elector's mutex.
 type term struct {
 	fence model.Fence
 	// until is when the leadership expires without a renewal, on the clock of Options.Elapsed.
 	until   time.Duration
 	elapsed func() time.Duration
-	// announced is true if the log last called this replica the leader.
+	// announced is true if the last log message said that this replica leads.
 	announced bool
-	// doubt fires at until.
+	// expiryTimer fires at until.
 	expiryTimer *time.Timer
 
 	cancel context.CancelFunc
@@ -32,7 +32,7 @@ func (t *term) stop() {
 	<-t.done
 }
 
-// begin starts a term whose lock was last known to be held at the given time.
+// begin starts a term. seen is when the lock was last known to be held.
 func (e *Elector) begin(fence model.Fence, address ports.Address, seen time.Duration) {
 	ctx, cancel := context.WithCancel(context.Background())
 	t := &term{fence: fence, elapsed: e.options.Elapsed, cancel: cancel, done: make(chan struct{})}
