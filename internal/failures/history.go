@@ -9,17 +9,17 @@ import (
 
 // History has a subscription's recent bad runs, and what the rules have concluded from them.
 type History struct {
-	// BadRuns lists the most recent runs that failed or crashed, oldest first. While Streak is 0, the rules drop each
-	// one LoopWindow after it ended.
+	// BadRuns lists the most recent runs that failed or crashed, oldest first. While Streak is 0, each is dropped once
+	// it is older than LoopWindow.
 	BadRuns []BadRun `json:"bad_runs,omitempty"`
 	// Losses is a copy of the newest crashes in BadRuns. Version e4b7771 of coordsvc reads this field instead of
 	// BadRuns. PutPlacement sets it.
 	Losses []BadRun `json:"losses,omitempty"`
 	// Streak counts the bad runs since the last run that proved healthy. They are the last elements of BadRuns.
 	Streak int `json:"streak,omitempty"`
-	// FirstFailing is only for a released leader: see state/placement_released.go.
+	// FirstFailing is stored only for older releases: see state/placement_released.go.
 	FirstFailing *string `json:"first_failing,omitempty"`
-	// Marks is set while the subscription's bad runs count against the new version of the group's rollout.
+	// VersionFailures is set while the subscription's failures count against the new version of the group's rollout.
 	VersionFailures *VersionFailures `json:"marks,omitempty"`
 	// Exempt is true if the current streak is not the fault of a new version. Read it with ExemptIn.
 	Exempt bool `json:"exempt,omitempty"`
@@ -29,17 +29,18 @@ type History struct {
 	Failures int `json:"failures,omitempty"`
 	// RetryingSince is the first failure since a run proved healthy or lasted a minute, or zero.
 	RetryingSince time.Time `json:"retrying_since,omitzero"`
-	// SignAt is when a serving retry suggests that the cause has ended. It is zero once the rules have looked.
+	// SignAt is when a retry will have run long enough to suggest that an outage is over. It is reset to zero once the
+	// rules have acted on it.
 	SignAt time.Time `json:"sign_at,omitzero"`
-	// ReportedAt is when a bad run was last in the event run.failed.
+	// ReportedAt is when the event run.failed was last emitted for the subscription.
 	ReportedAt time.Time `json:"reported_at,omitzero"`
 	// FailedOn and Failure are the instance id and the reason of the newest failure, for operators.
 	FailedOn string `json:"failed_on,omitempty"`
 	Failure  string `json:"failure,omitempty"`
-	// RestCount is how many times in a row the subscription has rested after crashes: see Rest.
+	// RestCount is how many times in a row the subscription has been quarantined after crashes: see Quarantine.
 	RestCount int `json:"rests,omitempty"`
-	// Resting is true while the subscription rests, because it may have crashed several owners. No worker gets it
-	// before NotBefore.
+	// Resting is true while the subscription is quarantined, because it may have crashed several owners. No worker gets
+	// it before NotBefore.
 	Resting bool `json:"resting,omitempty"`
 	// Crashed is true if the last owner disappeared without announcing a shutdown. It is cleared when the subscription
 	// gets a new owner.
@@ -54,11 +55,12 @@ type BadRun struct {
 	At      time.Time `json:"at"`
 	Version string    `json:"version,omitempty"`
 	Token   uint64    `json:"token,omitempty"`
-	// StartedAt is as in RunState.
+	// StartedAt is when the worker's process started. It is set only if Version is "".
 	StartedAt time.Time `json:"started_at,omitzero"`
 	// Failed is true if the handler failed, and false if the worker crashed.
 	Failed bool `json:"failed,omitempty"`
-	// Preparing is true if the handler failed while it only prepared the subscription. That is no part of a streak.
+	// Preparing is true if the handler failed while it was only preloading the subscription. Such a failure does not
+	// count towards a streak.
 	Preparing bool `json:"preparing,omitempty"`
 	// Lasted is how long the subscription ran after its start.
 	Lasted time.Duration `json:"lasted_ns,omitempty"`
@@ -67,20 +69,20 @@ type BadRun struct {
 	Suspects int `json:"accused,omitempty"`
 	// HeldBefore is the most subscriptions that a worker ran before the group's series of crashes began, or 0.
 	HeldBefore int `json:"held_before,omitempty"`
-	// Convicts and Redeemed are only for a released leader: see state/placement_released.go.
+	// Convicts and Redeemed are stored only for older releases: see state/placement_released.go.
 	Convicts bool `json:"convicts,omitempty"`
 	Redeemed bool `json:"redeemed,omitempty"`
-	// Position is set and read only by a released leader.
+	// Position is set and read only by older releases.
 	Position *int64 `json:"position,omitempty"`
 }
 
 // MaxBadRuns limits the bad runs that a placement keeps. A longer streak keeps its first run and its newest ones.
 const MaxBadRuns = 16
 
-// StreakRuns returns the bad runs since the subscription last proved itself, the newest last.
+// StreakRuns returns the failed or crashed runs since the subscription was last healthy, the newest last.
 func (h *History) StreakRuns() []BadRun { return h.BadRuns[len(h.BadRuns)-h.Streak:] }
 
-// LastOfStreak returns the newest bad run, or nil if the subscription has proved itself since.
+// LastOfStreak returns the newest failed or crashed run, or nil if the subscription has been healthy since.
 func (h *History) LastOfStreak() *BadRun {
 	if h.Streak == 0 {
 		return nil
@@ -102,7 +104,8 @@ func (h *History) Crashes() (n int) {
 	return n
 }
 
-// Add extends the streak by a run that has just ended. A failed preparation begins none, because the owner serves on.
+// Add records a run that has just failed or crashed. A failure during preloading does not extend the streak, because
+// the old owner keeps serving.
 func (h *History) Add(bad BadRun) {
 	h.BadRuns = append(slices.Clone(h.BadRuns), bad)
 	switch {
@@ -116,7 +119,8 @@ func (h *History) Add(bad BadRun) {
 	}
 }
 
-// Pardon forgets the crash at an index of BadRuns, whose process was only unreachable. That also ends a rest.
+// WithdrawCrash removes the crash at index i of BadRuns, after its process has turned out to be only unreachable. It
+// reports whether that has ended a quarantine.
 func (h *History) WithdrawCrash(i int) (restEnded bool) {
 	crashedAt := h.BadRuns[i].At
 	if i >= len(h.BadRuns)-h.Streak {
@@ -132,7 +136,7 @@ func (h *History) WithdrawCrash(i int) (restEnded bool) {
 	return true
 }
 
-// Expire drops the bad runs that no longer lengthen a proof, unless there is a streak. It returns when the next one
+// Expire drops the bad runs that are older than LoopWindow, unless there is a streak. It returns when the next one
 // expires, or zero.
 func (h *History) Expire(now time.Time) (next time.Time) {
 	if h.Streak > 0 {
@@ -149,7 +153,7 @@ func (h *History) Expire(now time.Time) (next time.Time) {
 	return next
 }
 
-// ResetBackoff makes the waits and rests start from the beginning, and forgets the newest error.
+// ResetBackoff resets the retry delay and the quarantine time to their initial values, and clears the newest error.
 func (h *History) ResetBackoff() {
 	h.RestCount = 0
 	h.Failures = 0

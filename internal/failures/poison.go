@@ -11,10 +11,12 @@ import (
 // WholeBlame is the total blame for one crash. The crash's suspects share it equally.
 const WholeBlame = 1_000_000
 
-// Bystander is the Suspects of a run whose crash another subscription has caused. It gives the least blame.
+// Bystander is the value of BadRun.Suspects for a run whose crash another subscription has caused. It results in the
+// smallest possible blame.
 const Bystander = WholeBlame
 
-// Blame returns the subscription's share of the blame for its last crash, until it proves itself.
+// Blame returns the subscription's share of the blame for its last crash. It is 0 once the subscription has proved
+// healthy.
 func (h *History) Blame() int {
 	if last := h.LastOfStreak(); last != nil && last.Suspects > 0 {
 		return WholeBlame / last.Suspects
@@ -27,20 +29,22 @@ func (h *History) Blame() int {
 // A long proof would hold the other suspects back for too long.
 func (h *History) OnTrial() bool { return h.Blame() > 0 && h.TimeToProveHealthy() <= longestTrial }
 
-// Accuse shares the blame for the streak's newest crash. Of the crashed process's subscriptions, so many suspects have
-// the most crashes in their streaks. A first crash makes no suspect.
+// AssignBlame gives the subscription its share of the blame for its newest crash. limit is the highest crash count
+// among the crashed process's subscriptions, and suspects is how many of them have that count. Nothing is blamed for a
+// first crash.
 func (h *History) AssignBlame(limit, suspects int) {
 	switch {
 	case h.Crashes() == limit:
 		h.setSuspects(suspects)
 	case suspects == 1 && limit >= restAfter:
-		// The least blame keeps it apart from the suspect until it has proved healthy. Otherwise the two could crash
-		// together for ever, and no run would last to show the contrast.
+		// A minimal blame keeps this subscription on another worker than the suspect until it has proved healthy.
+		// Otherwise the two could crash together for ever, and no healthy run would show which one is at fault.
 		h.setSuspects(Bystander)
 	}
 }
 
-// Acquit takes the blame away. The streak stays, so the next crash continues the search.
+// ClearBlame stops suspecting the subscription. Its streak stays, so that the next crash continues the search for the
+// culprit.
 func (h *History) ClearBlame() { h.setSuspects(0) }
 
 func (h *History) setSuspects(n int) {
@@ -49,7 +53,7 @@ func (h *History) setSuspects(n int) {
 }
 
 const (
-	// restAfter is how many crashes a subscription has in its streak before it can rest.
+	// restAfter is how many crashes in a row a subscription must have had before it can be quarantined.
 	restAfter   = 3
 	firstRest   = time.Minute
 	longestRest = 16 * time.Minute
@@ -64,10 +68,11 @@ type Neighbour struct {
 	Served time.Duration
 }
 
-// IsPoison reports whether a subscription must rest after its newest crash. It must be the only suspect, and another
-// subscription must have lasted for its Proof during that streak. If everything crashes, nothing rests.
+// IsPoison reports whether the subscription appears to crash its workers, and must be quarantined. It must be the only
+// suspect, and another subscription must have run healthily meanwhile. So if everything crashes, nothing is
+// quarantined.
 func (h *History) IsPoison(neighbours iter.Seq[Neighbour]) bool {
-	// Resting is drastic, so it needs several crashes for which no other subscription shares the blame.
+	// A quarantine is drastic, so it needs several crashes for which no other subscription shares the blame.
 	if h.Blame() != WholeBlame || h.Crashes() < restAfter {
 		return false
 	}
@@ -80,6 +85,7 @@ func (h *History) IsPoison(neighbours iter.Seq[Neighbour]) bool {
 	}
 	// A neighbour that kept working shows that the workers are not all crashing for another reason.
 	for n := range neighbours {
+		// An unproved run on another worker is no evidence, because that worker may be dead too.
 		known := n.Streak == 0 || n.Owner == crashed
 		if known && n.Served >= proof || slices.ContainsFunc(n.StreakRuns(), lastedMeanwhile) {
 			return true
@@ -93,7 +99,8 @@ func (h *History) QuarantineLength() time.Duration {
 	return Backoff(firstRest, h.RestCount, longestRest)
 }
 
-// Rest begins a rest, and returns its end. It counts from the last crash.
+// Quarantine starts a quarantine, during which the API shows the subscription as resting, and returns its end. The time
+// counts from the last crash.
 func (h *History) Quarantine() (until time.Time) {
 	until = h.LastOfStreak().At.Add(h.QuarantineLength())
 	h.Resting = true

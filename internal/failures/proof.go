@@ -6,20 +6,23 @@ import (
 )
 
 const (
-	// MinProof is the shortest time for which a run must last to end a streak.
+	// MinHealthyRun is the shortest time for which a run must last to count as healthy, which ends a failure streak.
 	MinHealthyRun = 10 * time.Second
 	// A run that lasted longer than longRun was no part of a crash loop.
 	longRun = 5 * time.Minute
-	// LoopWindow limits the bad runs that Proof considers to those that ended within this time of the newest one.
+	// LoopWindow is how long a failed run remains relevant. Older ones no longer lengthen the time that a run needs to
+	// prove healthy.
 	LoopWindow = 10 * time.Minute
-	// If a suspect's Proof exceeds longestTrial, it gets no trial. In a trial, half of the suspects may wait while the
-	// other half run for that long. A longer wait would cost more downtime than the crashes do.
+	// longestTrial limits the time that a crash suspect may need to prove healthy if it is to be tested separately.
+	// Half of the suspects may be stopped while the other half is tested, so a longer test would cost more downtime
+	// than the crashes do.
 	longestTrial = time.Minute
 )
 
-// Proof returns how long a run must last to prove healthy. That is twice as long as the longest recent bad run, and at
-// least MinProof. It ignores runs longer than longRun, and those as a bystander. If there are several recent bad
-// runs, it also ignores the first, which was healthy until the fault began. BadRuns must not be empty.
+// TimeToProveHealthy returns how long a run must last to count as healthy: twice as long as the longest recent bad run,
+// and at least MinHealthyRun. It ignores runs longer than longRun, and crashes that another subscription caused. If
+// there are several recent bad runs, it also ignores the first, which was healthy until the fault began. BadRuns must
+// not be empty.
 func (h *History) TimeToProveHealthy() time.Duration {
 	last := &h.BadRuns[len(h.BadRuns)-1]
 	first := slices.IndexFunc(h.BadRuns, func(run BadRun) bool { return last.At.Sub(run.At) < LoopWindow })
@@ -35,7 +38,7 @@ func (h *History) TimeToProveHealthy() time.Duration {
 	return proof
 }
 
-// Standing is a History beside its subscription's present run.
+// Status combines a subscription's failure history with its current run.
 type Status struct {
 	*History
 
@@ -44,13 +47,13 @@ type Status struct {
 	// Since is when the run began to serve, if it is Serving.
 	Serving bool
 	Since   time.Time
-	// Version and StartedAt are as in BadRun.
+	// Version and StartedAt identify the version of the current owner, as in BadRun.
 	Version   string
 	StartedAt time.Time
 }
 
-// Attempts returns the bad runs that the next choice must avoid: those of the streak, or else the preparations that
-// have failed since the newest grant.
+// FailedAttempts returns the bad runs whose workers the next placement should avoid: those of the streak, or else the
+// failed preloads since the newest grant.
 func (s Status) FailedAttempts() []BadRun {
 	first := len(s.BadRuns) - s.Streak
 	for s.Streak == 0 && first > 0 && s.BadRuns[first-1].Preparing && s.BadRuns[first-1].Token >= s.Token {
@@ -59,13 +62,14 @@ func (s Status) FailedAttempts() []BadRun {
 	return s.BadRuns[first:]
 }
 
-// Unproved reports whether the subscription is serving, but its run has yet to prove healthy. That applies during a
-// streak, and while it has marks on the owner's version.
+// Unproved reports whether the subscription is serving, but has not yet run long enough to count as healthy. That
+// applies during a streak, and while it retries a version on which it has failed.
 func (s Status) Unproved() bool {
 	return s.Serving && s.Streak > 0 || s.RetriesNewVersion()
 }
 
-// ProofDue returns when a serving run will have lasted for its Proof, or for MinProof before a second try.
+// HealthyAt returns when the current run will have lasted long enough to count as healthy. If a second try of the new
+// version is pending, that takes only MinHealthyRun.
 func (s Status) HealthyAt() time.Time {
 	// Return to the new version soon, because the rollout goes on replacing workers meanwhile.
 	if s.NeedsSecondTry() {
@@ -74,48 +78,52 @@ func (s Status) HealthyAt() time.Time {
 	return s.Since.Add(s.TimeToProveHealthy())
 }
 
-// ProvedBy reports whether a heartbeat that lists the subscription ends its streak.
+// ProvedHealthyBy reports whether a heartbeat that arrived at the given time, and lists the subscription, ends its
+// failure streak.
 func (s Status) ProvedHealthyBy(arrived time.Time) bool {
 	return s.Serving && s.Streak > 0 && !arrived.Before(s.HealthyAt())
 }
 
-// TriesAgain reports whether the subscription is serving on the version on which it has marks.
+// RetriesNewVersion reports whether the subscription is serving on the new version, on which it has failed before.
 func (s Status) RetriesNewVersion() bool {
 	return s.VersionFailures != nil && s.Serving && s.VersionFailures.Includes(s.Version, s.StartedAt)
 }
 
-// BackOnOld reports whether the subscription has marks, and is serving on an old version.
+// BackOnOldVersion reports whether the subscription has failed on the new version, and is now serving on an old one.
 func (s Status) BackOnOldVersion() bool {
 	return s.VersionFailures != nil && s.Serving && !s.RetriesNewVersion()
 }
 
-// NeedsSecondTry reports whether the subscription is back on an old version after the run that gave its first mark.
-// Until it has a second one, the rollout goes on replacing old workers. So only later tries wait for a full contrast.
+// NeedsSecondTry reports whether the subscription is back on an old version after its first failure on the new one. The
+// rollout keeps replacing old workers until a second failure, so the second try must come quickly.
 func (s Status) NeedsSecondTry() bool {
 	last := s.LastOfStreak()
 	return last != nil && s.BackOnOldVersion() && last.At.Equal(s.VersionFailures.At[0])
 }
 
-// ClearedBy reports whether a heartbeat that lists the subscription clears its marks.
+// NewVersionClearedBy reports whether a heartbeat that arrived at the given time shows that the subscription now works
+// on the new version.
 func (s Status) NewVersionClearedBy(arrived time.Time) bool {
-	// A repaired version clears its marks by lasting.
+	// A run that lasts long enough shows that the version was repaired.
 	return s.RetriesNewVersion() && arrived.Sub(s.Since) >= s.VersionFailures.Proof
 }
 
-// Recovery is the verdict on a streak that has ended.
+// Recovery describes a failure streak that has just ended.
 type Recovery struct {
-	// Onset is when the streak began. Others from about that time probably had the same cause.
+	// Onset is when the streak began. Other streaks that began at about that time probably had the same cause.
 	Onset time.Time
-	// EndsTrial is true for a lone suspect. Its crash had another cause, which has ended.
+	// EndsTrial is true if the subscription was the only suspect of a crash. Since it works now, the crash had another
+	// cause.
 	EndsTrial bool
 }
 
-// Prove applies a heartbeat that lists the subscription. succeeded is true if a step of this run has succeeded.
+// ApplyHeartbeat updates the history for a heartbeat that lists the subscription, and reports whether the failure
+// streak has ended. succeeded is true if a step of this run has succeeded.
 func (s Status) ApplyHeartbeat(arrived time.Time, succeeded bool) (_ Recovery, ended bool) {
 	if s.NewVersionClearedBy(arrived) || succeeded && s.VersionFailures != nil && s.VersionFailures.Reshaped {
 		s.VersionFailures = nil
 	}
-	// One success does not show that an old version does better than the one with the marks.
+	// One successful step is not enough to show that the old version works better than the new one.
 	byStep := succeeded && s.Streak > 0 && s.LastOfStreak().Failed && !s.BackOnOldVersion()
 	if !byStep && !s.ProvedHealthyBy(arrived) {
 		return Recovery{}, false

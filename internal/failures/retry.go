@@ -7,23 +7,24 @@ import (
 )
 
 const (
-	// The wait after a failure doubles from firstWait up to usualWait. After a long time of failing, its limit is that
-	// time divided by longFailure, up to longestWait.
+	// The retry delay doubles from firstWait up to usualWait. During a long outage, the limit grows to the outage's
+	// length divided by longFailure, up to longestWait.
 	firstWait   = time.Second
 	usualWait   = 30 * time.Second
 	longFailure = 20
 	longestWait = 5 * time.Minute
-	// steadyAfter is how long a run must last so that its failure has the first wait again.
+	// steadyAfter is how long a run must last for the retry delay to be reset.
 	steadyAfter = time.Minute
-	// SameCause is how close together streaks begin if they probably have one cause.
+	// SameCauseWindow is the time within which two failure streaks must begin to be attributed to the same cause.
 	SameCauseWindow = 30 * time.Second
 	// wakeWithin is how soon a subscription retries after another one with the same cause has recovered.
 	wakeWithin = 2 * time.Second
-	// SignAfter is the shortest run that suggests the end of an outage.
+	// RecoverySignAfter is how long a retry must run to suggest that an outage is over.
 	RecoverySignAfter = time.Second
 )
 
-// Fail notes a handler's error, and returns the wait before the next try. The caller then adds the run.
+// RecordFailure records a handler's error, and returns the delay before the next attempt. The caller must then call
+// Add.
 func (s Status) RecordFailure(now time.Time, worker, reason string) (wait time.Duration) {
 	// A run that has worked for a while starts the backoff anew.
 	steady := s.Serving && now.Sub(s.Since) >= steadyAfter
@@ -40,7 +41,7 @@ func (s Status) RecordFailure(now time.Time, worker, reason string) (wait time.D
 	return wait
 }
 
-// Wake returns the wait of a subscription whose cause has probably ended. Its doubling starts anew.
+// RetrySoon resets the backoff of a subscription whose outage has probably ended, and returns a short random delay.
 func (s Status) RetrySoon() (wait time.Duration) {
 	s.Failures = 0
 	return s.jitter(wakeWithin)
@@ -56,12 +57,13 @@ func (s Status) RetryWait(earlierFailures int, failingFor time.Duration) time.Du
 	return wait - s.jitter(wait/2)
 }
 
-// Doubled doubles a wait so many times, up to a limit.
+// Backoff returns first, doubled the given number of times, but at most limit.
 func Backoff(first time.Duration, times int, limit time.Duration) time.Duration {
 	return min(first<<min(times, 10), limit)
 }
 
-// jitter returns a time below most that depends only on the subscription's name and token.
+// jitter returns a pseudo-random duration below limit. It depends only on the subscription's name and token, so the
+// rules stay deterministic.
 func (s Status) jitter(limit time.Duration) time.Duration {
 	const steps = 1009 // a prime, so that every bit of the hash counts
 	h := fnv.New32a()

@@ -6,16 +6,18 @@ import (
 )
 
 const (
-	// maxMarks limits a subscription's marks. The first ones and the newest are kept.
+	// maxMarks limits how many failures on the new version are recorded for one subscription. The first ones and the
+	// newest are kept.
 	maxMarks = 8
-	// Without old workers, a run of workedAfter has worked on its version, however it ends.
+	// workedAfter is how long a run must last to count as a success of its version, however it ends. It applies only if
+	// no old worker is left to compare with.
 	workedAfter = 2 * time.Minute
-	// confirmations is how many marks must follow a success in their group. One is too few: at the start and at the end
-	// of an outage, some steps succeed while others fail.
+	// confirmations is how many failures must each follow a successful step in the group before they count against a
+	// version. One is too few, because at the start and the end of an outage some steps succeed while others fail.
 	confirmations = 2
 )
 
-// Rollout is what a judgement needs of the group's current rollout. It is zero if there is none.
+// Rollout has the facts about the group's current rollout that Judge needs. It is zero if there is no rollout.
 type Rollout struct {
 	NewVersion
 
@@ -25,25 +27,28 @@ type Rollout struct {
 	OutageAt time.Time
 }
 
-// Evidence is what else is known when a run ends badly.
+// Evidence has the facts about the rest of the group that Judge needs when a run fails or crashes.
 type Evidence struct {
 	// AnyOld is true if another version has a worker that can get work.
 	AnyOld bool
-	// Reshaped is true if the new version has changed the form of the subscription's checkpoint.
+	// Reshaped is true if the new version has changed the JSON structure of the subscription's checkpoint.
 	Reshaped bool
-	// HasStepped is true for a step, once any has succeeded on the new version. LastSuccess is the group's newest.
+	// HasStepped is true if the handler is a step, and any step has succeeded on the new version. LastSuccess is when a
+	// step last succeeded in the group.
 	HasStepped  bool
 	LastSuccess time.Time
 }
 
-// ExemptIn reports whether the streak says nothing about the version of a rollout.
+// ExemptIn reports whether the subscription's failures are unrelated to a rollout, and so must not count against its
+// new version.
 func (h *History) ExemptIn(r Rollout) bool {
 	// A subscription that was failing before the rollout says nothing about the new version.
 	failedBefore := h.Failing() && h.StreakRuns()[1].At.Before(r.BeganAt)
 	return h.Exempt || failedBefore
 }
 
-// Judge applies the newest bad run to a rollout, and reports whether it shows an outage.
+// Judge decides whether the newest bad run counts against a rollout's new version. It reports whether the run indicates
+// an outage instead.
 func (h *History) Judge(r Rollout, e Evidence) (outage bool) {
 	bad := &h.BadRuns[len(h.BadRuns)-1]
 	onset := bad.At
@@ -65,7 +70,7 @@ func (h *History) Judge(r Rollout, e Evidence) (outage bool) {
 	return false
 }
 
-// lacksContrast reports whether a long run has ended too late to be compared with an old version. A poller may fail
+// lacksComparison reports whether a long run has ended too late to be compared with an old version. A poller may fail
 // every few minutes on all versions.
 func (h *History) lacksComparison(e Evidence, bad *BadRun) bool {
 	// Without old workers there is nothing to compare with, and a run of that length did work.
@@ -86,8 +91,9 @@ func (h *History) addVersionFailure(r Rollout, e Evidence, bad *BadRun) {
 	h.VersionFailures = &marks
 }
 
-// judgeOldVersion looks at the streak's runs on old versions. A failed preparation there excuses nothing: the owner
-// still serves, and the rollout would take it down.
+// judgeOldVersion evaluates the streak's runs on old versions, and reports whether they indicate an outage. A failed
+// preload on an old version does not excuse the new one, because the owner still serves, and the rollout would take it
+// down.
 func (h *History) judgeOldVersion(r Rollout) (outage bool) {
 	runs := h.StreakRuns()
 	var onOld, failedRetries int
@@ -114,8 +120,8 @@ func (h *History) judgeOldVersion(r Rollout) (outage bool) {
 	return newestIsRetry && failedRetries == 1
 }
 
-// unconfirmedAfter returns the marks' Unconfirmed after one more bad run. If steps have worked on a version and then
-// all fail, the cause is likely elsewhere. Late in a rollout, no old worker is left to show that.
+// unconfirmedAfter returns the value of VersionFailures.Unconfirmed after one more bad run. If steps have worked on a
+// version and then all fail, the cause is probably an outage. Late in a rollout, no old worker is left to show that.
 func (h *History) unconfirmedAfter(e Evidence, bad *BadRun) int {
 	switch {
 	case !bad.Failed || !e.HasStepped:
@@ -128,12 +134,13 @@ func (h *History) unconfirmedAfter(e Evidence, bad *BadRun) int {
 	return h.VersionFailures.Unconfirmed
 }
 
-// DropMarks removes the marks of an ended rollout, and those that an outage explains.
+// DropVersionFailures forgets the failures on the new version of a rollout that has ended, and those that an outage
+// explains.
 func (h *History) DropVersionFailures(current Rollout) {
 	if h.VersionFailures != nil && h.VersionFailures.Rollout != current.Number {
 		h.VersionFailures = nil
 	}
-	// Marks from around the start of an outage were probably caused by it.
+	// Failures from around the start of an outage were probably caused by it.
 	h.keepVersionFailures(func(at time.Time) bool { return current.OutageAt.Sub(at).Abs() > SameCauseWindow })
 }
 
