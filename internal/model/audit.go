@@ -4,23 +4,24 @@ import "encoding/json"
 
 // Author records who requested a change, from where, and with which action.
 type Author struct {
-	// By and Scope are the token's. Both are "" without a token file.
+	// By and Scope are the name and the scope of the caller's token. Both are "" without a token file.
 	By      string `json:"by,omitempty"`
 	Scope   string `json:"scope,omitempty"`
 	Address string `json:"address"`
 	Via     Via    `json:"via"`
-	// UserAgent is the caller's own claim.
+	// UserAgent is the User-Agent header, which is not verified.
 	UserAgent string `json:"user_agent,omitempty"`
-	// Action has the form peer.drain. The API and the dashboard use the same names.
+	// Action names the operation, such as "peer.drain". The API and the dashboard use the same names.
 	Action string `json:"action"`
 	// Team has the groups that the author may change.
 	Team Team `json:"-"`
 }
 
-// Via is the entrance of a change.
+// Via is the interface through which a change was made.
 type Via string
 
-// The commands use the API, but a restore and a copy write to the store, and `token new` to the token file.
+// The values of Via. The commands use the API, except that a restore and a copy write to the store, and `token new`
+// writes to the token file.
 const (
 	ViaAPI       Via = "api"
 	ViaDashboard Via = "dashboard"

@@ -11,7 +11,7 @@ import (
 // MaxCheckpointBytes limits the JSON of one checkpoint.
 const MaxCheckpointBytes = 1 << 10
 
-// Checkpoint is what one owner of a subscription leaves for the next.
+// Checkpoint is the progress that a subscription's owner saves, so that the next owner can continue from it.
 type Checkpoint struct {
 	// Value is JSON, or "" for none.
 	Value string `json:"value,omitempty"`
@@ -19,38 +19,39 @@ type Checkpoint struct {
 	SteppedAt time.Time `json:"stepped_at,omitzero"`
 }
 
-// Saver is a worker that sends checkpoints.
+// Saver identifies the worker that sends a checkpoint.
 type Saver struct {
 	PeerKey
 
-	// Follows is the revision of its newest list, or 0.
+	// Follows is the revision of the newest subscription list that the worker has applied, or 0.
 	Follows int64
 }
 
-// SaveID identifies one save of a checkpoint. The Sequence 0 marks the last value of a run that the worker has lost.
+// SaveID identifies one save of a checkpoint. A Sequence of 0 marks the final value from a worker that has already lost
+// the subscription.
 type SaveID struct {
 	Subscription    string
 	Token, Sequence int64
 }
 
-// Save is a checkpoint that a worker sends. What is nil stays as it is stored.
+// Save is a checkpoint update from a worker. A nil field leaves the stored value unchanged.
 type Save struct {
 	SaveID
 
 	JSON           *string
 	StepAgeSeconds *float64
-	// Step is nil unless the handler is a step. A save without it deletes the step's record.
+	// Step is nil unless the handler is a periodic or looping step. A save without it deletes the stored step record.
 	Step *StepReport
 }
 
-// Receipt is the response to a Save. Refused is "" if that save, or a newer one, is stored.
+// Receipt acknowledges a Save. Refused is the reason why it was rejected, or "" if that save or a newer one is stored.
 type Receipt struct {
 	SaveID
 
 	Refused string
 }
 
-// CheckpointFault returns the validation error of a checkpoint's JSON, or returns "".
+// ValidateCheckpoint returns what is wrong with a checkpoint's JSON, or "" if it is valid.
 func ValidateCheckpoint(text string) string {
 	switch {
 	case len(text) > MaxCheckpointBytes:
@@ -61,7 +62,7 @@ func ValidateCheckpoint(text string) string {
 	return ""
 }
 
-// CheckpointValue returns a checkpoint's JSON as it is stored.
+// CheckpointValue normalises a checkpoint's JSON for storage.
 func CheckpointValue(text string) string {
 	if strings.TrimSpace(text) == "null" {
 		return ""

@@ -9,13 +9,13 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model/ranges"
 )
 
-// FormerKeptFor is how long the loss of a checkpoint can be undone.
+// FormerKeptFor is how long a deleted or overwritten checkpoint value is kept, so that the change can be undone.
 const FormerKeptFor = 30 * 24 * time.Hour
 
-// FormerCause is the cause for which a subscription no longer has a checkpoint's value.
+// FormerCause says why a checkpoint value was deleted or overwritten.
 type FormerCause string
 
-// A subscription keeps former values for each cause.
+// The values of FormerCause. Previous checkpoint values are kept separately for each cause.
 const (
 	LostByRemoval  FormerCause = "removal"
 	LostByOperator FormerCause = "operator"
@@ -29,18 +29,18 @@ func (c FormerCause) Known() bool {
 	return slices.Contains([]FormerCause{LostByRemoval, LostByOperator, LostByRestore, LostByRollout, LostByUndo}, c)
 }
 
-// FormerFilter selects former values of a group. A field that is zero selects all.
+// FormerFilter selects previous checkpoint values of a group. A zero field matches everything.
 type FormerFilter struct {
 	// Pattern is a name, a range or an open range.
 	Pattern string
 	Cause   FormerCause
 	Within  time.Duration
-	// Earlier reaches the values that a later loss has superseded. A list then has only those, and an undo takes each
-	// subscription's oldest value.
+	// Earlier selects the values that a later change has superseded. A listing then returns only those, and an undo
+	// restores each subscription's oldest value.
 	Earlier bool
 }
 
-// Matcher checks the filter, and returns the test for a subscription's name.
+// Matcher validates the filter, and returns a function that matches subscription names against its pattern.
 func (f FormerFilter) Matcher() (func(name string) bool, error) {
 	if f.Cause != "" && !f.Cause.Known() {
 		return nil, Invalid("/cause", "must be one of removal, operator, restore, rollout, undo")

@@ -7,18 +7,22 @@ import (
 
 // GroupSettings are the settings of one group.
 type GroupSettings struct {
-	// HeartbeatTimeout is the one setting behind both the stale status and the timeout event. > 0.
+	// HeartbeatTimeout is the time without a heartbeat after which a peer is stale. It is always positive.
 	HeartbeatTimeout time.Duration
-	// Shared groups run their subscriptions on several peers on purpose: no subscription.conflict.
+	// Shared is true if several peers run the same subscription on purpose, which turns subscription.conflict events
+	// off.
 	Shared bool
 	// StuckAfter is how long work may be in flight without progress, by the peer's own count; 0 turns
 	// the check off.
 	StuckAfter time.Duration
-	// DisconnectTimeout is how long a peer has to come back after its held heartbeat broke; 0 turns that off.
+	// DisconnectTimeout is how long a peer has to reconnect after its long-polling heartbeat was cut off. 0 turns the
+	// check off.
 	DisconnectTimeout time.Duration
-	// LifelineTimeout is the same after its lifeline has closed.
+	// LifelineTimeout is how long a peer has to reconnect after its lifeline, an idle connection that closes when the
+	// process dies, has closed.
 	LifelineTimeout time.Duration
-	// Fixed has what the group's own entry in the service's file sets. That wins over the group's workload.
+	// Fixed marks the settings that the group's entry in the service's configuration file sets. Those override the
+	// group's workload.
 	Fixed FixedSettings
 }
 
@@ -33,7 +37,7 @@ type TeamSettings struct {
 	StuckAfter *time.Duration `json:"stuck_after_ns,omitempty"`
 }
 
-// Config has the settings that the rules read.
+// Config holds the settings and limits that the coordination rules depend on.
 type Config struct {
 	// Default applies to every group that Groups does not name.
 	Default GroupSettings
@@ -45,7 +49,7 @@ type Config struct {
 	// MaxPeers and MaxPeersPerGroup bound what heartbeats can create.
 	MaxPeers         int
 	MaxPeersPerGroup int
-	// MaxElections bounds the names of elections, which are never forgotten.
+	// MaxElections limits the number of distinct elections, whose records are never deleted.
 	MaxElections int
 	// MaxSubscriptions is the most subscriptions that one peer may serve. Read it with MaxServed.
 	MaxSubscriptions int
@@ -54,11 +58,11 @@ type Config struct {
 	// AssignmentTTL and DirectiveTTL are how long an assignment and a directive stay open if their peer does not react.
 	AssignmentTTL, DirectiveTTL time.Duration
 	Quotas                      Quotas
-	// Memory may be nil. Read it with MemoryUse.
+	// Memory reports the process's memory use. It may be nil, so call MemoryUse instead.
 	Memory func() MemoryUse
 }
 
-// DefaultLifelineTimeout leaves a killed agent's programs the time to stop.
+// DefaultLifelineTimeout gives the programs of a killed agent time to stop before their work moves.
 const DefaultLifelineTimeout = time.Second
 
 // DefaultConfig is the configuration of a service without settings.
@@ -75,10 +79,10 @@ func DefaultConfig() Config {
 	}
 }
 
-// The limits by which a peer flaps, and by which its orphans are then delayed.
+// These constants define when a peer counts as flapping, and how long the orphans of a flapping peer are delayed.
 const (
-	// FlappingSwings returns from staleness within FlappingWindow make a peer flap, until none happened for
-	// FlappingWindow.
+	// A peer is flapping once it has recovered from being stale FlappingSwings times within FlappingWindow. It stops
+	// flapping after FlappingWindow without a recovery.
 	FlappingSwings = 3
 	FlappingWindow = 10 * time.Minute
 	// MaxFlappingDelay is the longest delay of a flapping peer's orphans, in heartbeat timeouts. Delays double from
@@ -86,7 +90,8 @@ const (
 	MaxFlappingDelay = 8
 )
 
-// ShortestTimeout returns the shortest heartbeat timeout that the service sets. A workload cannot affect other groups.
+// ShortestTimeout returns the shortest heartbeat timeout in the service's own configuration. It ignores workloads, so
+// that one team's setting cannot affect other groups.
 func (c *Config) ShortestTimeout() time.Duration {
 	shortest := c.Default.HeartbeatTimeout
 	for _, g := range c.Groups {
@@ -95,7 +100,7 @@ func (c *Config) ShortestTimeout() time.Duration {
 	return shortest
 }
 
-// LongestTimeout is like ShortestTimeout.
+// LongestTimeout returns the longest heartbeat timeout in the service's own configuration.
 func (c *Config) LongestTimeout() time.Duration {
 	longest := c.Default.HeartbeatTimeout
 	for _, g := range c.Groups {
@@ -112,7 +117,7 @@ func (c *Config) MemoryUse() MemoryUse {
 	return c.Memory()
 }
 
-// With returns a group's settings if its workload has the given ones.
+// With returns the effective settings of a group whose workload has the given team settings.
 func (c *Config) With(group string, team TeamSettings) GroupSettings {
 	s, own := c.Groups[group]
 	if !own {
@@ -172,7 +177,7 @@ func (c *Config) LifelineTimeout(group string) time.Duration {
 	return c.settings(group).LifelineTimeout
 }
 
-// MaxServed returns the most subscriptions that one heartbeat may report.
+// MaxServed returns the maximum number of subscriptions that one heartbeat may report.
 func (c *Config) MaxServed() int {
 	if c.MaxSubscriptions > 0 {
 		return c.MaxSubscriptions

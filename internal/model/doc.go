@@ -1,5 +1,5 @@
-// Package model has the shared vocabulary: messages and their limits, events, statuses, errors and the strategies of
-// plans.
+// Package model defines the types that all other packages share: messages and their limits, events, statuses, errors
+// and the strategies of plans.
 //
-// It is pure: it has no I/O, no clock and no state. The package rules decides what a message causes.
+// It has no I/O, no clock and no state. The package rules decides what effect a message has.
 package model

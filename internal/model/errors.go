@@ -8,39 +8,39 @@ import (
 	"time"
 )
 
-// The sentinels every entrance maps: HTTP to a status, the bus to ack or dead-letter.
+// Sentinel errors. The HTTP API maps them to status codes, and the bus consumer to an ack or a dead letter.
 var (
-	// ErrInvalid: a value is out of its range; see InvalidError for the fields.
+	// ErrInvalid means that a value is out of range. InvalidError lists the fields.
 	ErrInvalid = errors.New("invalid")
-	// ErrNotFound: no such record. NotFound says which.
+	// ErrNotFound means that a record does not exist. Create it with NotFound.
 	ErrNotFound = errors.New("not found")
-	// ErrPeerTerminated: the drain is over and cannot be cancelled.
+	// ErrPeerTerminated means that the drain is over, and cannot be cancelled.
 	ErrPeerTerminated = errors.New("peer is terminated")
-	// ErrNotDraining: there is no drain to cancel.
+	// ErrNotDraining means that there is no drain to cancel.
 	ErrNotDraining = errors.New("peer is not draining")
-	// ErrLeaving: the peer announced its shutdown already; there is nothing to ask of it.
+	// ErrLeaving means that the peer has already announced its shutdown, so it cannot be asked to drain.
 	ErrLeaving = errors.New("peer is already leaving")
-	// ErrNotStopping: only a subscription that its owner was told to stop can be handed over by force.
+	// ErrNotStopping rejects a forced handover of a subscription whose owner has not been told to stop.
 	ErrNotStopping = errors.New("subscription is not stopping")
-	// ErrUnmovable: the subscription or the worker does not allow the move that an operator asked for.
+	// ErrUnmovable means that the subscription or the worker does not allow the move that an operator asked for.
 	ErrUnmovable = errors.New("it cannot be moved")
-	// ErrNotPlaced: only a worker that gets its subscriptions from the service can be cordoned.
+	// ErrNotPlaced rejects a cordon of a worker that does not get its subscriptions from the service.
 	ErrNotPlaced = errors.New("the peer does not get its work from coordsvc")
-	// ErrOtherGroup: the command would change a group that its author is not bound to.
+	// ErrOtherGroup means that the command would change a group that the caller's token does not cover.
 	ErrOtherGroup = errors.New("the token is bound to other groups")
-	// ErrClaimTaken: another peer has the claim; see ClaimRefusedError.
+	// ErrClaimTaken means that another peer has the claim. See ClaimRefusedError.
 	ErrClaimTaken = errors.New("claim is held")
-	// ErrServed: a healthy peer serves the subscription; see ClaimRefusedError.
+	// ErrServed means that a healthy peer already runs the subscription. See ClaimRefusedError.
 	ErrServed = errors.New("subscription is served")
-	// ErrClaimDelayed: the subscription cannot be claimed yet; see ClaimRefusedError.
+	// ErrClaimDelayed means that the subscription cannot be claimed yet. See ClaimRefusedError.
 	ErrClaimDelayed = errors.New("it is paused or resting, its former owner flaps, or its group is in mass staleness")
-	// ErrEnded: the claim, orphan or assignment has ended already.
+	// ErrEnded means that the claim, orphan or assignment has already ended.
 	ErrEnded = errors.New("has ended")
-	// ErrClaimantUnfit: a claimant must be able to serve; a draining, terminated or stale one cannot claim.
+	// ErrClaimantUnfit rejects a claim by a peer that is draining, terminated or stale.
 	ErrClaimantUnfit = errors.New("claimant cannot take work over")
-	// ErrNotHolder: the identity does not hold the election under that epoch; see NotHolderError.
+	// ErrNotHolder means that the caller does not hold the election in the given epoch. See NotHolderError.
 	ErrNotHolder = errors.New("not the holder")
-	// ErrLimit: a configured limit is reached (peers, claims, webhooks).
+	// ErrLimit means that a configured limit is reached, such as the number of peers or webhooks.
 	ErrLimit = errors.New("limit reached")
 )
 
@@ -50,7 +50,7 @@ type FieldError struct {
 	Detail  string
 }
 
-// InvalidError lists what was wrong with a message, and what would be right. It is an ErrInvalid.
+// InvalidError lists the invalid fields of a message. It matches ErrInvalid.
 type InvalidError struct{ Fields []FieldError }
 
 func (e *InvalidError) Error() string {
@@ -64,7 +64,8 @@ func (e *InvalidError) Error() string {
 // Unwrap makes errors.Is(err, ErrInvalid) hold.
 func (e *InvalidError) Unwrap() error { return ErrInvalid }
 
-// ClaimRefusedError names the obstacle and when to retry. It unwraps to ErrClaimTaken, ErrServed or ErrClaimDelayed.
+// ClaimRefusedError says why a claim was refused, and when to retry. It unwraps to ErrClaimTaken, ErrServed or
+// ErrClaimDelayed.
 type ClaimRefusedError struct {
 	Reason error
 	// Holder is the instance that holds the claim or serves the subscription; "" for ErrClaimDelayed.
@@ -83,7 +84,7 @@ func (e *ClaimRefusedError) Error() string {
 // Unwrap exposes the reason.
 func (e *ClaimRefusedError) Unwrap() error { return e.Reason }
 
-// NotFound is an ErrNotFound that names what there is not. The name may be hostile.
+// NotFound returns an ErrNotFound that names the missing record. The name may be untrusted input.
 func NotFound(kind, name string) error {
 	const most = 128
 	return fmt.Errorf("%s %s: %w", kind, strconv.QuoteToASCII(name[:min(len(name), most)]), ErrNotFound)
@@ -115,18 +116,19 @@ func escapePointer(key string) string {
 	return "/" + strings.NewReplacer("~", "~0", "/", "~1").Replace(key)
 }
 
-// Errors that every part knows.
+// Errors that the store, the elector and the coordinator share.
 var (
-	// ErrUnavailable: a part that is needed cannot be asked now. Worth a retry.
+	// ErrUnavailable means that a dependency, such as the store, cannot be reached at the moment. The caller may retry.
 	ErrUnavailable = errors.New("unavailable")
-	// ErrNotLeading is an ErrUnavailable: this replica leads no more, and nothing was done. The one that
-	// does can be asked.
+	// ErrNotLeading means that this replica is no longer the leader, and that nothing was changed. The caller may retry
+	// on the new leader. It matches ErrUnavailable.
 	ErrNotLeading = fmt.Errorf("%w: this replica does not lead", ErrUnavailable)
-	// ErrGap: what came after a position is not kept any more; read what there is, then go on from there.
+	// ErrGap means that the entries after a reader's position have been trimmed. The reader must reload the current
+	// state, and continue from there.
 	ErrGap = errors.New("the reader fell behind")
 )
 
-// Invalid is an *InvalidError with one field.
+// Invalid returns an *InvalidError for a single field.
 func Invalid(pointer, detail string) error {
 	return &InvalidError{Fields: []FieldError{{pointer, detail}}}
 }

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// EventType names an event. The set only grows.
+// EventType identifies the kind of an event. Types may be added, but never removed.
 type EventType string
 
 // The event types. There is none per heartbeat, on purpose.
@@ -21,11 +21,11 @@ const (
 	EventPeerRemoved    EventType = "peer.removed"
 	EventPeerIDConflict EventType = "peer.id_conflict"
 
-	// EventPeerStuck: work was in flight without progress for the group's stuck_after. EventPeerStuckEnded: there was
-	// progress again, the work ended, or the peer left.
+	// EventPeerStuck means that work was in flight without progress for the group's stuck_after. EventPeerStuckEnded
+	// follows when there is progress again, the work ends, or the peer leaves.
 	EventPeerStuck      EventType = "peer.stuck"
 	EventPeerStuckEnded EventType = "peer.stuck_ended"
-	// EventPeerFlapping: the peer turned stale and came back again and again; what it leaves behind is reported with a
+	// EventPeerFlapping means that the peer has repeatedly turned stale and recovered. Its orphans are reported with a
 	// delay until EventPeerFlappingEnded.
 	EventPeerFlapping      EventType = "peer.flapping"
 	EventPeerFlappingEnded EventType = "peer.flapping_ended"
@@ -59,13 +59,14 @@ const (
 	EventRolloutFailing            EventType = "subscription.rollout_failing"
 	EventRolloutFailingEnded       EventType = "subscription.rollout_failing_ended"
 
-	// A checkpoint has gone back to an older value, or a limit keeps it from being stored.
+	// EventSubscriptionRewound means that a checkpoint has gone back to an older value. EventSubscriptionUnsaved means
+	// that a limit keeps a checkpoint from being stored.
 	EventSubscriptionRewound      EventType = "subscription.rewound"
 	EventSubscriptionRewoundEnded EventType = "subscription.rewound_ended"
 	EventSubscriptionUnsaved      EventType = "subscription.unsaved"
 	EventSubscriptionUnsavedEnded EventType = "subscription.unsaved_ended"
 
-	// EventRunFailed reports the bad runs of one worker.
+	// EventRunFailed reports the failed and crashed runs of one worker.
 	EventRunFailed EventType = "run.failed"
 
 	EventAssignmentCreated      EventType = "assignment.created"
@@ -77,28 +78,30 @@ const (
 	EventGroupMassStalenessEnded EventType = "group.mass_staleness_ended"
 
 	EventLeaderChanged EventType = "leader.changed"
-	// EventStoreRolledBack: the database lost changes that it had acknowledged.
+	// EventStoreRolledBack means that the database has lost changes that it had acknowledged.
 	EventStoreRolledBack EventType = "store.rolled_back"
-	// EventStoreFilling: the store's engine is near its limit.
+	// EventStoreFilling means that the store is close to its size limit.
 	EventStoreFilling      EventType = "store.filling"
 	EventStoreFillingEnded EventType = "store.filling_ended"
-	// EventBusUnavailable: an outage of the bus has suspended crash detection.
+	// EventBusUnavailable means that an outage of the message bus has suspended crash detection.
 	EventBusUnavailable      EventType = "bus.unavailable"
 	EventBusUnavailableEnded EventType = "bus.unavailable_ended"
-	// EventDetectionSuspended: crash detection has been suspended for a minute, for any other cause.
+	// EventDetectionSuspended means that crash detection has been suspended for a minute, for a cause other than the
+	// bus.
 	EventDetectionSuspended      EventType = "detection.suspended"
 	EventDetectionSuspendedEnded EventType = "detection.suspended_ended"
 
-	// EventWebhookBroken: a webhook for people cannot deliver alarms.
+	// EventWebhookBroken means that a webhook that notifies people, such as a chat's, cannot deliver alarms.
 	EventWebhookBroken      EventType = "webhook.broken"
 	EventWebhookBrokenEnded EventType = "webhook.broken_ended"
-	// EventWebhookDisabled: an endpoint was disabled by the service (410, or five days of failures).
+	// EventWebhookDisabled means that the service has disabled an endpoint, after a 410 response or five days of
+	// failures.
 	EventWebhookDisabled EventType = "webhook.disabled"
 	// EventWebhookTest is sent by a test send only; it is never in the journal.
 	EventWebhookTest EventType = "webhook.test"
 )
 
-// EventTypes lists every type that can stand in the journal, in the order of the documentation.
+// EventTypes lists every event type that can appear in the journal, in the order of the documentation.
 func EventTypes() []EventType {
 	return []EventType{
 		EventPeerJoined, EventPeerDraining, EventPeerTerminated, EventPeerStale, EventPeerRecovered,
@@ -119,8 +122,8 @@ func EventTypes() []EventType {
 	}
 }
 
-// Event is one object, the same wherever it shows: API, SSE, dashboard, webhook body, log.
-// Its ID is unique, and stays the same when the event is delivered again.
+// Event is a notification about a change. It has the same form in the API, the event stream, the dashboard, webhooks
+// and the log. Its ID is unique, and stays the same when the event is delivered again.
 type Event struct {
 	ID        string    `json:"id"`
 	Type      EventType `json:"type"`
@@ -131,7 +134,8 @@ type Event struct {
 	Traceparent string `json:"traceparent,omitempty"`
 }
 
-// EventData is the union of what the types carry; absent keys do not apply. Keys are only ever added.
+// EventData has the fields of all event types. Each type sets only some of them. Fields may be added, but never
+// removed.
 type EventData struct {
 	Group string `json:"group,omitempty"`
 	// InstanceID is the peer the event is about; for orphan.* always the peer that left.
@@ -148,7 +152,8 @@ type EventData struct {
 	// Cause is draining, terminated or stale.
 	Cause  Status `json:"cause,omitempty"`
 	Intent Intent `json:"intent,omitempty"`
-	// Subscriptions are all of this event; Uncovered those without a healthy co-owner.
+	// Subscriptions lists all subscriptions that the event is about, and Uncovered those that no other healthy peer
+	// runs.
 	Subscriptions []string `json:"subscriptions,omitempty"`
 	Uncovered     []string `json:"uncovered,omitempty"`
 	// CoveredBy maps a subscription to the healthy peers that report it.
@@ -159,7 +164,7 @@ type EventData struct {
 	InFlightCount *int64          `json:"in_flight_count,omitempty"`
 	Metadata      json.RawMessage `json:"metadata,omitempty"`
 	OrphanIDs     []string        `json:"orphan_ids,omitempty"`
-	// Claimant and Resolution stand in orphan.claimed and orphan.resolved.
+	// Claimant and Resolution are set in orphan.claimed and orphan.resolved.
 	Claimant     string     `json:"claimant,omitempty"`
 	Resolution   Resolution `json:"resolution,omitempty"`
 	ClaimID      string     `json:"claim_id,omitempty"`
@@ -169,10 +174,10 @@ type EventData struct {
 	Subscription string   `json:"subscription,omitempty"`
 	Peers        []string `json:"peers,omitempty"`
 
-	// Incarnations stand in peer.id_conflict.
+	// Incarnations is set in peer.id_conflict.
 	Incarnations []string `json:"incarnations,omitempty"`
 
-	// AssignmentID, SourceInstanceID and Priority stand in assignment.*; InstanceID is the target.
+	// AssignmentID, SourceInstanceID and Priority are set in assignment.*; InstanceID is the target.
 	AssignmentID     string `json:"assignment_id,omitempty"`
 	SourceInstanceID string `json:"source_instance_id,omitempty"`
 	Priority         *int64 `json:"priority,omitempty"`
@@ -182,12 +187,13 @@ type EventData struct {
 	PeerCount    int        `json:"peer_count,omitempty"`
 	DelayedUntil *time.Time `json:"held_until,omitempty"`
 
-	// Progress and ProgressAt stand in peer.stuck*: the peer's count, and when it last moved or the work began.
+	// Progress and ProgressAt are set in peer.stuck*. They are the peer's progress counter, and when it last changed or
+	// the work began.
 	Progress   *int64     `json:"progress,omitempty"`
 	ProgressAt *time.Time `json:"progress_at,omitempty"`
-	// Swings stands in peer.flapping: the returns from staleness that led to it.
+	// Swings is set in peer.flapping. It counts how often the peer has recovered from being stale.
 	Swings int `json:"swings,omitempty"`
-	// Position and BehindSeconds stand in subscription.stalled, with ProgressAt.
+	// Position, BehindSeconds and ProgressAt are set in subscription.stalled.
 	Position      *int64  `json:"position,omitempty"`
 	BehindSeconds float64 `json:"behind_seconds,omitempty"`
 
@@ -196,23 +202,23 @@ type EventData struct {
 	End     RunEnd `json:"end,omitempty"`
 	Detail  string `json:"detail,omitempty"`
 
-	// Identity and PreviousIdentity stand in leader.changed.
+	// Identity and PreviousIdentity are set in leader.changed.
 	Identity         string `json:"identity,omitempty"`
 	PreviousIdentity string `json:"previous_identity,omitempty"`
 
-	// LostSince, LastKept and LastLost stand in store.rolled_back: the entries after LastKept are gone.
+	// LostSince, LastKept and LastLost are set in store.rolled_back. The journal entries after LastKept are lost.
 	LostSince *time.Time `json:"lost_since,omitempty"`
 	LastKept  uint64     `json:"last_kept,omitempty"`
 	LastLost  uint64     `json:"last_lost,omitempty"`
 
-	// WebhookID and URL (without credentials and query) stand in webhook.*; Reason there, in peer.removed and in
-	// peer.drain_request*.
+	// WebhookID and URL are set in webhook.*, the URL without credentials and query. Reason is set in webhook.*,
+	// peer.removed and peer.drain_request*.
 	WebhookID string `json:"webhook_id,omitempty"`
 	URL       string `json:"url,omitempty"`
 	Reason    string `json:"reason,omitempty"`
 }
 
-// About returns the event's subscriptions as a new list, whichever key has them.
+// SubscriptionNames returns a new slice of the event's subscriptions, from whichever field has them.
 func (d *EventData) SubscriptionNames() []string {
 	about := slices.Clone(d.Subscriptions)
 	if d.Subscription != "" {
@@ -221,8 +227,8 @@ func (d *EventData) SubscriptionNames() []string {
 	return about
 }
 
-// orphanData is the data of an orphan.* event: its keys always stand, null or empty where they do not apply, so
-// that a receiver that reads them does not stumble over the commonest one.
+// orphanData is the JSON form of an orphan.* event's data. Its keys are always present, as null or empty if they do not
+// apply, so that receivers need not check for missing keys.
 type orphanData struct {
 	EventData
 
@@ -245,7 +251,7 @@ type versionLoopData struct {
 	Subscriptions []string `json:"subscriptions"`
 }
 
-// MarshalJSON writes the one public form of an event.
+// MarshalJSON encodes the event in its public JSON form.
 func (e Event) MarshalJSON() ([]byte, error) {
 	type plain Event
 	// The contract promises microseconds, which is all that parsers such as Python's take.
@@ -315,7 +321,7 @@ const (
 	ResolvedTakenOver Resolution = "taken_over"
 	ResolvedDismissed Resolution = "dismissed"
 	ResolvedRemoved   Resolution = "removed"
-	// ResolvedRetired: the subscription is neither declared nor offered any more.
+	// ResolvedRetired means that the subscription is no longer declared by a workload or offered by a worker.
 	ResolvedRetired Resolution = "retired"
 	ResolvedPaused  Resolution = "paused"
 )

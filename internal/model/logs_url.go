@@ -41,7 +41,8 @@ func (w *Workload) LogsOf(run *LoggedRun) string {
 
 const maxLogsURLBytes = 2048
 
-// placeholder matches no JSON and no label selector, which the addresses of log viewers often have.
+// placeholder matches a placeholder such as {group}. It does not match the JSON and label selectors that the URLs of
+// log viewers often contain.
 var placeholder = regexp.MustCompile(`\{\s*\w+\s*\}`)
 
 func logsURLProblem(template string) string {

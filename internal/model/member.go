@@ -20,7 +20,7 @@ type MemberEdit struct {
 	Remove []string
 }
 
-// Len counts the names.
+// Len returns the number of subscriptions that the edit adds, changes or removes.
 func (e MemberEdit) Len() int { return len(e.Put) + len(e.Remove) }
 
 // MemberCounts is the effect of a MemberEdit.
@@ -40,7 +40,7 @@ func (l Limits) CheckMember(m Member) error {
 	return wrong.Err()
 }
 
-// checkPlain refuses a name that the commands and the remedies would read as a range.
+// checkNotRange rejects a name that the commands and the API would interpret as a range, such as a-{1..3}.
 func checkNotRange(wrong *FieldErrors, pointer string, m Member) {
 	r, err := ranges.Parse(m.Subscription)
 	if name, _ := r.Member(0); err != nil || name != m.Subscription {
@@ -55,7 +55,7 @@ func checkConfig(wrong *FieldErrors, pointer string, m Member) {
 	}
 }
 
-// CheckMemberEdit reports all fields that are out of range in one *InvalidError.
+// CheckMemberEdit validates an edit, and returns all invalid fields in one *InvalidError.
 func (l Limits) CheckMemberEdit(group string, e MemberEdit) error {
 	if e.Len() > maxEditedMembers {
 		return Invalid("/put", fmt.Sprintf("and /remove have %d names; they may have %d", e.Len(), maxEditedMembers))

@@ -50,58 +50,67 @@ func (i Intent) Urgency() int {
 // Valid reports whether i is one of the four intents.
 func (i Intent) Valid() bool { return i.Urgency() >= 0 }
 
-// Heartbeat is eventsource-py's protocol's HeartbeatMessage with this service's additive keys.
+// Heartbeat is a worker's heartbeat. It is eventsource-py's HeartbeatMessage, extended by this service's optional
+// fields.
 type Heartbeat struct {
 	Group      string
 	InstanceID string
-	// Timestamp is the sender's clock; it orders one peer's heartbeats and shows skew, and never decides
-	// liveness. Zero: the sender gave none, the heartbeat is stamped on arrival.
+	// Timestamp is the time by the sender's clock. It orders one peer's heartbeats and shows clock skew, but never
+	// decides whether the peer is alive. If it is zero, the time of arrival is used.
 	Timestamp time.Time
 	// Subscriptions is what the peer serves, without duplicates, in the sender's order.
 	Subscriptions []string
-	// HasSubscriptions and HasInFlight tell a present key from a default: only present keys can end a drain early.
+	// HasSubscriptions and HasInFlight say whether the message had those fields. Only an explicit empty value can end a
+	// drain early.
 	HasSubscriptions bool
 	InFlightCount    int64
 	HasInFlight      bool
-	// Pending is what the peer is starting or stopping. HasPending tells an empty list from an absent one.
+	// Pending lists the subscriptions that the peer is starting or stopping. HasPending distinguishes an empty list
+	// from an absent one.
 	Pending    []string
 	HasPending bool
 	IsLeader   bool
 	// LoadFactor is finite and ≥ 0.
 	LoadFactor float64
-	// Progress counts what the process has done, where HasProgress: a peer that sends none is told from one
-	// that stands at 0.
+	// Progress is a counter of completed work. HasProgress distinguishes a counter of 0 from an absent one.
 	Progress    int64
 	HasProgress bool
 	// Incarnation is new for every process start; "" when the worker sends none.
 	Incarnation string
 	Labels      map[string]string
-	// Transient marks one run of a job, which leaves no record and no events unless it fails.
+	// Transient marks a short-lived process, such as one run of a cron job. It leaves no record and no events unless it
+	// fails.
 	Transient bool
-	// CanServe asks the service for work: names and ranges. It is nil for a worker that chooses its own.
+	// CanServe lists the names and ranges that the worker is able to run, and asks the service to assign work. It is
+	// nil for a watched worker.
 	CanServe []string
-	// Capacity is the most subscriptions that it takes; 0 is no limit. Cannot has its refusals, with reasons.
+	// Capacity is the maximum number of subscriptions that the worker takes, or 0 for no limit. Cannot maps the
+	// subscriptions that it refuses to the reasons.
 	Capacity int64
 	Cannot   map[string]string
-	// Prepared is nil unless the worker can prepare subscriptions. It names those that wait for their token.
+	// Prepared lists the subscriptions that the worker has preloaded, and that wait for their fencing token. It is nil
+	// if the worker does not support preloading.
 	Prepared []string
-	// Unproved names the running subscriptions whose first step is under way.
+	// Unproved lists the running subscriptions that have not completed their first step yet.
 	Unproved []string
 	// CrashCause says why the previous incarnation has ended, if the worker knows.
 	CrashCause string
-	// Saves are the checkpoints that no reply has confirmed. With Flush, their reply is not held.
+	// Saves has the checkpoints that the service has not acknowledged yet. Flush asks for an immediate reply instead of
+	// a long poll.
 	Saves []Save
 	Flush bool
-	// Follows is the revision of the newest list that it has applied.
+	// Follows is the revision of the newest subscription list that the worker has applied.
 	Follows int64
-	// UnansweredSeconds is the time since it sent the last heartbeat that was answered. It is 0 if it does not say.
+	// UnansweredSeconds is the time since the worker sent its last heartbeat that got a reply, or 0 if it does not
+	// report that.
 	UnansweredSeconds float64
 	Work              map[string]Work
 	// Loads has what each subscription costs, in the worker's own unit.
 	Loads map[string]float64
 	// OverBus is set by the service, if the heartbeat arrived on the message bus.
 	OverBus bool
-	// KeepsList is set by the service, if the sender of a held heartbeat does not need an unchanged list again.
+	// KeepsList is set by the service if the long-polling sender remembers its subscription list, so that the reply can
+	// omit an unchanged one.
 	KeepsList bool
 	// Typos has a warning for each ignored key that very likely means a known one.
 	Typos []string
@@ -110,12 +119,14 @@ type Heartbeat struct {
 // Key is the peer the heartbeat belongs to.
 func (h *Heartbeat) Key() PeerKey { return PeerKey{h.Group, h.InstanceID} }
 
-// Shutdown is eventsource-py's protocol's ShutdownNotification with this service's additive keys.
+// Shutdown is a worker's shutdown notification. It is eventsource-py's ShutdownNotification, extended by this service's
+// optional fields.
 type Shutdown struct {
 	Group      string
 	InstanceID string
 	Intent     Intent
-	// InitiatedAt and ExpectedCompletionAt are in the sender's clock. InitiatedAt zero: stamped on arrival.
+	// InitiatedAt and ExpectedCompletionAt are times by the sender's clock. If InitiatedAt is zero, the time of arrival
+	// is used.
 	InitiatedAt          time.Time
 	ExpectedCompletionAt time.Time
 	// DrainTimeout, when HasDrainTimeout, counts from arrival and replaces ExpectedCompletionAt.
@@ -123,19 +134,21 @@ type Shutdown struct {
 	HasDrainTimeout  bool
 	Subscriptions    []string
 	HasSubscriptions bool
-	// InFlightCount is what the newest heartbeat said, unless HasInFlight.
+	// InFlightCount is valid if HasInFlight is true. Otherwise the count from the newest heartbeat applies.
 	InFlightCount int64
 	HasInFlight   bool
 	// Metadata is the sender's JSON object, kept as it came (raw JSON); nil means {}.
 	Metadata    []byte
 	Incarnation string
-	// Finished: the process has stopped all its work.
+	// Finished is true if the process has stopped all its work.
 	Finished bool
 	// Transient is as in a Heartbeat.
 	Transient bool
-	// OnBehalf: the service made it from a cloud's notice, so the process may know nothing of it.
+	// OnBehalf is true if the service created the notification from a cloud provider's termination notice. The process
+	// itself may not know about it.
 	OnBehalf bool
-	// ReceivedAt is when another replica received it and passed it on, by which a repeat is known; zero where none did.
+	// ReceivedAt is when another replica received the notification, if that replica forwarded it. It identifies a
+	// repeated forward.
 	ReceivedAt time.Time
 	// Typos are as in a Heartbeat.
 	Typos []string
@@ -146,9 +159,9 @@ type Shutdown struct {
 // Key is the peer the notification belongs to.
 func (n *Shutdown) Key() PeerKey { return PeerKey{n.Group, n.InstanceID} }
 
-// Assignment is eventsource-py's protocol's WorkAssignment.
+// Assignment asks a worker to take over subscriptions. It is eventsource-py's WorkAssignment.
 type Assignment struct {
-	// ID is this service's; "" on a message from elsewhere.
+	// ID is generated by this service. It is "" in an assignment that someone else published.
 	ID               string
 	Group            string
 	TargetInstanceID string
@@ -161,16 +174,16 @@ type Assignment struct {
 	TargetIncarnation string
 }
 
-// Entrance is the transport on which a message arrived.
+// Transport says whether a message arrived over HTTP or on the bus.
 type Transport string
 
-// The entrances.
+// The transports.
 const (
 	TransportHTTP Transport = "http"
 	TransportBus  Transport = "bus"
 )
 
-// Status is one of eventsource-py's protocol's five.
+// Status is the status of a peer. The five values come from eventsource-py's protocol.
 type Status string
 
 // The statuses of a peer.
@@ -186,7 +199,7 @@ const (
 // causes are statuses of the peer.
 const CauseDropped Status = "dropped"
 
-// Statuses lists them.
+// Statuses lists all peer statuses.
 func Statuses() []Status {
 	return []Status{StatusHealthy, StatusStale, StatusDraining, StatusTerminated, StatusUnknown}
 }
@@ -196,17 +209,19 @@ type Outcome string
 
 // Outcomes of heartbeats and shutdown notifications.
 const (
-	// OutcomeAccepted: it is the newest of its peer and counts in full.
+	// OutcomeAccepted means that the message is the peer's newest, and was applied.
 	OutcomeAccepted Outcome = "accepted"
-	// OutcomeIgnoredOlder: a heartbeat older than the newest one held; refreshes liveness, not content.
+	// OutcomeIgnoredOlder means that a newer heartbeat has already arrived. The message shows that the peer is alive,
+	// but its content is ignored.
 	OutcomeIgnoredOlder Outcome = "ignored_older"
-	// OutcomeIgnoredStale: it belongs to the past (a superseded incarnation, a window long over, a message that
-	// waited in a queue longer than the heartbeat timeout); recorded, changes nothing.
+	// OutcomeIgnoredStale means that the message is outdated, and changes nothing. It came from a replaced process,
+	// describes a drain that ended long ago, or waited in a queue for longer than the heartbeat timeout.
 	OutcomeIgnoredStale Outcome = "ignored_stale"
-	// OutcomeRejoined: the heartbeat closed a shutdown notification; the peer is back.
+	// OutcomeRejoined means that the heartbeat cancelled the peer's shutdown.
 	OutcomeRejoined Outcome = "rejoined"
-	// OutcomeRejected: a message out of range, or beyond a limit; it changed nothing. Only counted, never answered.
+	// OutcomeRejected means that the message was invalid or exceeded a limit. It appears only in metrics, never in a
+	// reply.
 	OutcomeRejected Outcome = "rejected"
-	// OutcomeMerged: a notification that joined a live drain.
+	// OutcomeMerged means that the notification was merged into a drain that is under way.
 	OutcomeMerged Outcome = "merged"
 )

@@ -10,7 +10,7 @@ import (
 type Page struct {
 	// Limit is 1–1,000; 0 means 100.
 	Limit int
-	// Cursor is the next_cursor of the page before; "" for the first. An unreadable one is an InvalidError on /cursor.
+	// Cursor is the next_cursor of the previous page, or "" for the first page.
 	Cursor string
 }
 
@@ -19,17 +19,18 @@ type List[T any] struct {
 	Items      []T
 	NextCursor string
 	Total      int
-	// Partial: a search looked at a part of the records only, and Total counts what it found there.
+	// Partial is true if a search stopped before it had seen all records. Total then counts only what it found.
 	Partial bool
 }
 
 const (
 	defaultLimit = 100
-	// MaxLimit is how many items a page has at the most.
+	// MaxLimit is the maximum number of items on a page.
 	MaxLimit = 1000
 )
 
-// Read is how many items the page of a list has, and the place after which it begins; "" for its begin.
+// Parse validates the page for the named list. It returns the page size, and the key after which the page starts, which
+// is "" for the first page.
 func (p Page) Parse(list string) (limit int, after string, err error) {
 	var wrong []FieldError
 	limit = p.Limit

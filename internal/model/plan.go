@@ -15,22 +15,22 @@ import (
 // Strategy is how a plan chooses who takes work over.
 type Strategy string
 
-// The strategies of plans. All of them choose the same for the same input.
+// The strategies. All are deterministic.
 const (
 	// StrategyLeastLoaded gives each subscription to the peer that serves the fewest, counting those that
 	// the plan gives it.
 	StrategyLeastLoaded Strategy = "least_loaded"
-	// StrategyRendezvous gives a subscription to the peer whose hash with it is the highest: who joins or leaves moves
-	// as little as can be (Thaler and Ravishankar, highest random weight).
+	// StrategyRendezvous gives a subscription to the peer with the highest hash of peer and subscription, so that few
+	// subscriptions move when a peer joins or leaves (Thaler and Ravishankar, highest random weight).
 	StrategyRendezvous Strategy = "rendezvous"
 	// StrategySticky gives a subscription to the peer that last claimed it, else as least_loaded does.
 	StrategySticky Strategy = "sticky"
 )
 
-// PlanSource is the source of the assignments that a plan makes. It is no peer.
+// PlanSource is the source instance id of the assignments that a plan creates. No peer has this id.
 const PlanSource = "coordsvc-plan"
 
-// Strategies lists them.
+// Strategies lists all strategies.
 func Strategies() []Strategy {
 	return []Strategy{StrategyLeastLoaded, StrategyRendezvous, StrategySticky}
 }
@@ -43,14 +43,16 @@ func (e *ChangedError) Error() string { return "the plan no longer holds: " + e.
 // Unwrap makes errors.Is(err, ErrPlanChanged) hold.
 func (e *ChangedError) Unwrap() error { return ErrPlanChanged }
 
-// ErrPlanChanged means that a precondition of a plan no longer holds; see ChangedError. Make another one.
+// ErrPlanChanged means that a precondition of a plan no longer holds, so the caller must request a new plan. See
+// ChangedError.
 var ErrPlanChanged = errors.New("plan changed")
 
-// Vacancy is an open orphan: no peer serves it, claims it or has an assignment for it.
+// Vacancy is an orphaned subscription that a plan can assign: no peer runs it, has claimed it or has an assignment for
+// it.
 type Vacancy struct {
 	Subscription string `json:"subscription"`
 	OrphanID     string `json:"orphan_id"`
-	// OpenedAt is when it was left behind.
+	// OpenedAt is when the subscription was orphaned.
 	OpenedAt time.Time `json:"opened_at"`
 	// LastHolder is the peer that last claimed it, or "" if none is known.
 	LastHolder string `json:"last_holder,omitempty"`
@@ -58,14 +60,15 @@ type Vacancy struct {
 	DroppedBy string `json:"-"`
 }
 
-// Candidate is a peer that may take work over: healthy, heard by this replica, neither stuck nor asked to drain.
+// Candidate is a peer that may take work over. It is healthy, has sent this replica a heartbeat, and is neither stuck
+// nor asked to drain.
 type Candidate struct {
 	InstanceID string `json:"instance_id"`
 	// Subscriptions counts those that it reports and those that it was assigned.
 	Subscriptions int `json:"subscriptions"`
 }
 
-// Choice is one subscription of a plan, with why it goes where it goes.
+// Choice is a plan's decision about one subscription: the target peer, and the reason for choosing it.
 type Choice struct {
 	Vacancy
 
@@ -73,8 +76,8 @@ type Choice struct {
 	Reason           string `json:"reason"`
 }
 
-// Distribute chooses a candidate for each vacancy, none when there is no candidate. It depends on nothing but its
-// input, whatever the order of that is.
+// Distribute chooses a candidate for each vacancy, or returns nothing if there are no candidates. The result is
+// deterministic, and independent of the order of the input.
 func Distribute(strategy Strategy, vacancies []Vacancy, candidates []Candidate) []Choice {
 	if len(candidates) == 0 {
 		return nil
@@ -95,7 +98,7 @@ func lessLoaded(a, b Candidate) int {
 	return cmp.Or(cmp.Compare(a.Subscriptions, b.Subscriptions), cmp.Compare(a.InstanceID, b.InstanceID))
 }
 
-// distribution is a plan in the making: the candidates in the order of their loads.
+// distribution holds the candidates, sorted by load, while Distribute runs.
 type distribution struct{ loads []Candidate }
 
 func (d *distribution) choose(strategy Strategy, v Vacancy) (target, reason string) {
@@ -135,7 +138,7 @@ func (d *distribution) choose(strategy Strategy, v Vacancy) (target, reason stri
 	return least.InstanceID, reason
 }
 
-// give counts one more for a candidate, and keeps the order.
+// addLoad counts one more subscription for the candidate at the index, and keeps the candidates sorted.
 func (d *distribution) addLoad(at int) {
 	c := d.loads[at]
 	c.Subscriptions++
@@ -179,7 +182,8 @@ func weight(instance, subscription string) uint64 {
 	return binary.BigEndian.Uint64(h.Sum(nil))
 }
 
-// Basis is a digest of what a strategy looks at in the candidates: while it is the same, so are the choices.
+// CandidateDigest returns a hash of the candidates' properties that the strategy depends on. If the hash is unchanged,
+// so are the strategy's choices.
 func CandidateDigest(strategy Strategy, candidates []Candidate) string {
 	h := sha256.New()
 	for _, c := range slices.SortedFunc(slices.Values(candidates),

@@ -22,8 +22,8 @@ type MessageError struct {
 	Reason     string      `json:"reason"`
 }
 
-// RefusalOf returns false unless err says that the message itself is wrong. Other errors, such as an outage, are not
-// the worker's to mend.
+// AsMessageError converts a validation error to a MessageError. It returns false for other errors, such as an outage,
+// which the worker's author cannot fix.
 func AsMessageError(sender PeerKey, message MessageKind, err error) (_ MessageError, invalid bool) {
 	wrong, is := errors.AsType[*InvalidError](err)
 	if !is || len(wrong.Fields) == 0 {

@@ -2,20 +2,20 @@ package model
 
 import "time"
 
-// RemedyKind is what an operator can do about a subscription.
+// RemedyKind is an action that an operator can take on a subscription, such as pausing or restarting it.
 type RemedyKind string
 
 // The remedies.
 const (
 	// RemedyPause stops a subscription, and turns its alarm off.
 	RemedyPause RemedyKind = "pause"
-	// RemedyResume ends a pause, a pin and any wait, and forgets the subscription's bad runs.
+	// RemedyResume ends a pause, a pin and any wait, and forgets the subscription's failed runs.
 	RemedyResume RemedyKind = "resume"
-	// RemedyRetry ends the wait after a failure or a crash. The bad runs still count.
+	// RemedyRetry ends the backoff after a failure or a crash. The failed runs still count.
 	RemedyRetry RemedyKind = "retry"
 	// RemedyRestart stops a subscription, and starts it on another worker if one has room.
 	RemedyRestart RemedyKind = "restart"
-	// RemedyRun adds one step, and leaves the schedule alone.
+	// RemedyRun runs one extra step now, without changing the schedule.
 	RemedyRun RemedyKind = "run"
 	// RemedyUnpin ends a pin, and changes nothing else.
 	RemedyUnpin RemedyKind = "unpin"
@@ -23,13 +23,14 @@ const (
 	RemedyForce RemedyKind = "force-handover"
 )
 
-// Remedy is an operator's order. Only a pause has a Reason and a Length. With a Length of 0, it has no end.
+// Remedy is an operator's action on subscriptions. Reason and Length apply only to a pause, and a Length of 0 pauses
+// indefinitely.
 type Remedy struct {
 	Kind   RemedyKind
 	Reason string
 	Length time.Duration
-	// InBulk is true if the operator has not named the subscriptions. A pause then keeps each longer one, and a
-	// resume only ends pauses.
+	// InBulk is true if the subscriptions were selected by a filter instead of by name. A pause then does not shorten
+	// an existing pause, and a resume only ends pauses.
 	InBulk bool
 }
 

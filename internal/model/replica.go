@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// Fence proves a term of leadership to the store. It is comparable.
+// Fence identifies a term of leadership. The store rejects writes that carry an outdated one. It is comparable.
 type Fence struct {
 	// Session names the holder's session, unique for every term.
 	Session string
@@ -14,7 +14,7 @@ type Fence struct {
 	Epoch uint64
 }
 
-// PartHealth is the state of one part as /readyz?verbose and the dashboard show it.
+// PartHealth is the health of one dependency, such as the store, as /readyz?verbose and the dashboard show it.
 type PartHealth struct {
 	// Name is store, bus, elector, or one of Options.Parts.
 	Name string
@@ -24,9 +24,9 @@ type PartHealth struct {
 	// Reason says what is wrong and what would help; "" while ready.
 	Reason string
 	Since  time.Time
-	// Caution names a setting of the engine that endangers a part, even while it is ready.
+	// Caution warns of a risky setting of the engine. It may be set while the part is ready.
 	Caution string
-	// Fill is zero except for a store.
+	// Fill is the store's size and limit. It is zero for other parts.
 	Fill Fill
 	// Overload is the longest time that a change has waited for the store in the present overload, or 0.
 	Overload time.Duration
@@ -43,20 +43,21 @@ func (p *PartHealth) OverloadWarning() string {
 
 // Fill compares the size of a store's engine with its limit.
 type Fill struct {
-	// Limit is 0 if there is none. Both are in bytes.
+	// Used and Limit are in bytes. Limit is 0 if there is none.
 	Used, Limit int64
 	Remedy      string
 	// Unknown is true if the engine has a limit, but has not shown its size.
 	Unknown bool
 }
 
-// From FillingPercent on, a store raises an alarm. That ends below RoomyPercent, so that it does not flap.
+// The store raises an alarm at FillingPercent of its limit. The alarm ends below RoomyPercent, so that it does not
+// flap.
 const (
 	FillingPercent = 70
 	RoomyPercent   = 65
 )
 
-// Percent is 0 without a limit.
+// Percent returns the used share of the limit, or 0 if there is no limit.
 func (f Fill) Percent() int {
 	if f.Limit <= 0 {
 		return 0
@@ -72,7 +73,8 @@ func (f Fill) Warning() string {
 	return fmt.Sprintf("It uses %d%% of its %d MiB. %s", f.Percent(), f.Limit>>20, f.Remedy)
 }
 
-// WithoutReasons is for a caller that is bound to groups. A reason may quote the token file, or the bus's bindings.
+// WithoutReasons removes the reasons for a caller that may see only some groups, because a reason may quote the token
+// file or the bus's bindings.
 func WithoutReasons(parts []PartHealth) []PartHealth {
 	parts = slices.Clone(parts)
 	for i := range parts {
@@ -84,15 +86,15 @@ func WithoutReasons(parts []PartHealth) []PartHealth {
 	return parts
 }
 
-// ReplicaView is one replica as every reader sees it.
+// ReplicaView describes one replica of the service, for the API and the dashboard.
 type ReplicaView struct {
 	Identity, URL, Version string
 	StartedAt, SeenAt      time.Time
-	// Leading: it is the one that leads, as far as this replica knows. Self: it is this one.
+	// Leading is true for the leader, as far as the local replica knows. Self is true for the local replica.
 	Leading, Self bool
-	// Parts are as that replica sees them.
+	// Parts has the health of the dependencies, as that replica reports it.
 	Parts []PartHealth
 }
 
-// Setting is one setting in force, without secrets. Origin is "default" unless it was set.
+// Setting is the effective value of one setting, without secrets. Origin is "default" unless it was set.
 type Setting struct{ Name, Value, Origin string }

@@ -5,10 +5,11 @@ import (
 	"fmt"
 )
 
-// Resource is something that all groups share. Its text is a label in metrics.
+// Resource is a limited resource that all groups share, such as memory or peer records. Its value is a label in
+// metrics.
 type Resource string
 
-// A group is refused more of these.
+// When one of these resources is exhausted, requests for more are rejected.
 const (
 	// ResourceMemory is an estimate in bytes.
 	ResourceMemory Resource = "memory"
@@ -21,7 +22,7 @@ const (
 	ResourceWebhooks    Resource = "webhooks"
 )
 
-// A group loses its oldest of these.
+// When one of these resources is exhausted, the oldest records are deleted.
 const (
 	ResourceEvents        Resource = "events"
 	ResourceEventBytes    Resource = "event_bytes"
@@ -35,7 +36,7 @@ const (
 	ResourcePastOrphans   Resource = "past_orphans"
 )
 
-// Shown returns the resource's name in the log and the metrics, which know one kind of run.
+// Label returns the resource's name in logs and metrics, which count watched runs and other runs together.
 func (r Resource) Label() Resource {
 	if r == ResourceWatchedRuns {
 		return ResourceRuns
@@ -43,7 +44,8 @@ func (r Resource) Label() Resource {
 	return r
 }
 
-// ResourceSeries is the lag metric's. Its usage is not kept, because each scrape shares it anew.
+// ResourceSeries stands for the series of the lag metric. Its usage is not tracked, because each scrape divides the
+// limit among the groups anew.
 const ResourceSeries Resource = "series"
 
 // Noun is the resource's name in a sentence. Settings and metrics keep the API's older words.
@@ -71,10 +73,10 @@ type UsageKey struct {
 	Resource Resource
 }
 
-// Quotas has the most that a group may use, even while its resource is not full.
+// Quotas has the maximum that each group may use of each resource. It applies even while the resource has room.
 type Quotas map[UsageKey]int
 
-// QuotaError is an ErrLimit that refuses a group more of a resource. It names no other group.
+// QuotaError means that a group may not use more of a resource. It matches ErrLimit, and its text names no other group.
 type QuotaError struct {
 	UsageKey
 
@@ -92,11 +94,12 @@ func (e *QuotaError) Unwrap() error { return ErrLimit }
 
 // MemoryUse compares what the process needs with its limit.
 type MemoryUse struct {
-	// Fill is above 1 if the memory is short, and reaches 2 when its reserve is used up too.
+	// Fill is the fraction of the usable memory that is in use. Above 1 the memory is low, and at 2 the reserve is used
+	// up too.
 	Fill float64
 	// Limit is in bytes, or 0 for none.
 	Limit int64
 }
 
-// Short reports whether the memory counts as full.
+// IsLow reports whether the process uses more memory than it should.
 func (m MemoryUse) IsLow() bool { return m.Fill > 1 }

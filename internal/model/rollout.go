@@ -18,19 +18,19 @@ type Outlook int
 // The outlooks of a current rollout, the worst first. An ended rollout has NoOutlook.
 const (
 	NoOutlook Outlook = iota
-	// OutlookRolledBack was failing, and its work is back on the other versions.
+	// OutlookRolledBack means that the rollout was failing, and that its work is back on the other versions.
 	OutlookRolledBack
 	OutlookFailing
 	OutlookPaused
-	// OutlookCrashing has had a crash from which it has yet to recover.
+	// OutlookCrashing means that a worker of the new version has crashed, and has not recovered yet.
 	OutlookCrashing
-	// OutlookErring has a subscription that has failed on the new version, and has yet to try it again.
+	// OutlookErring means that a subscription has failed on the new version, and has not been retried yet.
 	OutlookErring
-	// OutlookUndone has no worker of its version left.
+	// OutlookUndone means that no worker of the new version is left.
 	OutlookUndone
-	// OutlookTroubled is in a group that needs attention for another reason.
+	// OutlookTroubled means that the group needs attention for a reason other than the rollout.
 	OutlookTroubled
-	// OutlookOnHold has not moved for two minutes.
+	// OutlookOnHold means that the rollout has made no progress for two minutes.
 	OutlookOnHold
 	OutlookWell
 )
@@ -48,7 +48,7 @@ type Judgement struct {
 	Subject, Phrase, Detail string
 	// Active is true while the rollout makes its group's health "changing".
 	Active bool
-	// Parked is true once the rollout has been on hold for so long that it is no longer news.
+	// Parked is true once the rollout has been on hold for so long that the dashboard stops featuring it.
 	Parked bool
 }
 

@@ -27,10 +27,10 @@ const (
 	RunForced RunEnd = "forced"
 )
 
-// Bad reports whether a run with this end counts against its subscription, its worker and its version.
+// Bad reports whether the run failed or crashed. Such runs count towards backoff and crash loops.
 func (e RunEnd) Bad() bool { return e == RunFailed || e == RunCrashed }
 
-// ClipDetail shortens a worker's text to what a run or a step keeps of it.
+// TruncateDetail shortens a worker's error text to the length that is stored with a run or a step.
 func TruncateDetail(detail string) string {
 	const maxBytes = 200
 	return strings.ToValidUTF8(detail[:min(len(detail), maxBytes)], "")

@@ -2,7 +2,7 @@ package model
 
 import "fmt"
 
-// OrphanState is where an orphan is in its life.
+// OrphanState is the lifecycle state of an orphan.
 type OrphanState string
 
 // The states of an orphan. A delayed orphan has not been announced yet, and cannot be claimed. The API calls it "held".
@@ -12,7 +12,7 @@ const (
 	OrphanResolved OrphanState = "resolved"
 )
 
-// ClaimState is where a claim is in its life.
+// ClaimState is the lifecycle state of a claim.
 type ClaimState string
 
 // The claim states.
@@ -20,13 +20,14 @@ const (
 	ClaimActive   ClaimState = "active"
 	ClaimDone     ClaimState = "done"
 	ClaimReleased ClaimState = "released"
-	// ClaimExpired: its holder left, turned stale or never sent a heartbeat for one timeout.
+	// ClaimExpired means that the holder left, turned stale, or sent no heartbeat within one timeout.
 	ClaimExpired ClaimState = "expired"
-	// ClaimRevoked: the orphan recovered, was dismissed or removed, or another peer serves the subscription.
+	// ClaimRevoked means that the orphan has recovered or was dismissed or removed, or that another peer runs the
+	// subscription.
 	ClaimRevoked ClaimState = "revoked"
 )
 
-// AssignmentState is where an assignment is in its life.
+// AssignmentState is the lifecycle state of an assignment.
 type AssignmentState string
 
 // The assignment states.
@@ -35,7 +36,7 @@ const (
 	AssignmentDelivered    AssignmentState = "delivered"
 	AssignmentAcknowledged AssignmentState = "acknowledged"
 	AssignmentExpired      AssignmentState = "expired"
-	// AssignmentCovered: the target reports the subscriptions.
+	// AssignmentCovered means that the target peer now reports the subscriptions.
 	AssignmentCovered AssignmentState = "covered"
 )
 
@@ -45,16 +46,16 @@ type DirectiveType string
 // DirectiveDrain asks a worker to announce its shutdown and to drain.
 const DirectiveDrain DirectiveType = "drain"
 
-// DirectiveState is where a directive is in its life.
+// DirectiveState is the lifecycle state of a directive.
 type DirectiveState string
 
 // How directives end.
 const (
-	// DirectiveWithdrawn: an operator withdrew the request.
+	// DirectiveWithdrawn means that an operator withdrew the request.
 	DirectiveWithdrawn DirectiveState = "withdrawn"
-	// DirectiveExpired: its time to live passed.
+	// DirectiveExpired means that the peer did not react in time.
 	DirectiveExpired DirectiveState = "expired"
-	// DirectiveAnswered: the peer announced its shutdown, or the process that was asked is gone.
+	// DirectiveAnswered means that the peer announced its shutdown, or that the process is gone.
 	DirectiveAnswered DirectiveState = "answered"
 )
 
@@ -64,14 +65,14 @@ type DirectiveKey struct {
 	Type DirectiveType
 }
 
-// ElectionState is where an election stands.
+// ElectionState is the lifecycle state of an election.
 type ElectionState string
 
 // The election states. The API calls an active election "held".
 const (
 	ElectionActive   ElectionState = "held"
 	ElectionReleased ElectionState = "released"
-	// ElectionExpired: its holder did not renew in time.
+	// ElectionExpired means that the holder did not renew its lease in time.
 	ElectionExpired ElectionState = "expired"
 )
 
@@ -83,13 +84,13 @@ type ElectionKey struct {
 
 func (k ElectionKey) String() string { return fmt.Sprintf("%s of the group %s", k.Name, k.Group) }
 
-// NotHolderError says why an identity is not, or no longer, the holder of an epoch, and who is. It unwraps
-// to ErrNotHolder.
+// NotHolderError means that an identity does not hold the election in the given epoch, and describes the current
+// holder. It unwraps to ErrNotHolder.
 type NotHolderError struct {
 	Election ElectionKey
 	Identity string
 	Epoch    uint64
-	// Last is who holds the newest term, or held it, CurrentEpoch its number, State how it stands.
+	// Last, CurrentEpoch and State describe the newest term: its holder, its number and its state.
 	Last         string
 	CurrentEpoch uint64
 	State        ElectionState

@@ -4,8 +4,8 @@ import (
 	"time"
 )
 
-// StepReport is what a worker sends about a step. Its counts cover one grant, so a newer report replaces a lost one.
-// openapi.yaml describes the fields.
+// StepReport has the statistics that a worker reports about a step handler. The counts are totals since the
+// subscription was granted, so a newer report makes up for a lost one. openapi.yaml describes the fields.
 type StepReport struct {
 	EverySeconds      float64  `json:"every_seconds"`
 	TimeoutSeconds    float64  `json:"timeout_seconds"`
@@ -22,24 +22,24 @@ type StepReport struct {
 	CutBy             string   `json:"cut_by"`
 }
 
-// Schedule is what the next owner of a step must know.
+// Schedule is the timing of a step handler, which is passed on to the subscription's next owner.
 type Schedule struct {
 	// Every is the period, or 0.
 	Every time.Duration `json:"every_ns,omitempty"`
-	// DueAt stays in the past until that step has succeeded. With a period, zero means that the next step is a first
-	// one.
+	// DueAt is when the next step is due. It stays in the past until that step has succeeded. For a periodic step, zero
+	// means that none has run yet.
 	DueAt time.Time `json:"due_at,omitzero"`
 	// Errors counts the steps that have failed in a row, on any worker.
 	Errors int64 `json:"errors,omitempty"`
 }
 
-// StepCounts are the results of steps. Seconds is the time that the successful ones took.
+// StepCounts counts steps by their result. Seconds is the total duration of the successful ones.
 type StepCounts struct {
 	Succeeded, Failed, Cut int64
 	Seconds                float64
 }
 
-// Add adds other results.
+// Add adds more to the counts.
 func (c *StepCounts) Add(more StepCounts) {
 	c.Succeeded += more.Succeeded
 	c.Failed += more.Failed

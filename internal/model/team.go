@@ -7,7 +7,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model/glob"
 )
 
-// Team is the groups that a caller is bound to. The zero Team has all groups, and the service itself.
+// Team is the set of groups that a caller may access. The zero Team has access to all groups, and to the service
+// itself.
 type Team struct {
 	// Groups are literal names. Patterns are those of the package glob.
 	Groups, Patterns []string
@@ -19,10 +20,10 @@ const NoGroup = "\x01"
 // NoGroups returns the team of a caller who may see nothing.
 func NoGroups() Team { return Team{Groups: []string{NoGroup}} }
 
-// Bound reports whether the team has only some groups.
+// Restricted reports whether the team has access to only some groups.
 func (t Team) Restricted() bool { return len(t.Groups)+len(t.Patterns) > 0 }
 
-// Has reports whether a group is the team's. No pattern matches "", which stands for the whole service.
+// Has reports whether the team may access the group. No pattern matches "", which stands for the whole service.
 func (t Team) Has(group string) bool {
 	matches := func(pattern string) bool { return glob.Match(pattern, group) }
 	return !t.Restricted() ||

@@ -25,7 +25,8 @@ type Limits struct {
 	LabelKeyBytes      int
 	LabelValueBytes    int
 	MetadataBytes      int
-	// MaxInFlight is the largest count; the default is what every JSON reader can hold exactly.
+	// MaxInFlight is the largest in-flight count. The default is the largest integer that every JSON parser represents
+	// exactly.
 	MaxInFlight int64
 	// MaxDrain is the longest drain window.
 	MaxDrain    time.Duration
@@ -53,10 +54,10 @@ func DefaultLimits() Limits {
 	}
 }
 
-// maxProgress is what every JSON reader can hold exactly.
+// maxProgress is the largest integer that every JSON parser represents exactly.
 const maxProgress = 1<<53 - 1
 
-// CheckHeartbeat reports all fields that are out of range in one *InvalidError. It does not allocate when
+// CheckHeartbeat validates a heartbeat, and returns all invalid fields in one *InvalidError. It does not allocate when
 // there are none.
 func (l Limits) CheckHeartbeat(h *Heartbeat) error {
 	var wrong FieldErrors
@@ -81,8 +82,8 @@ func (l Limits) CheckHeartbeat(h *Heartbeat) error {
 	return wrong.Err()
 }
 
-// CheckShutdown reports all fields that are out of range in one *InvalidError. Exactly one of ExpectedCompletionAt
-// and DrainTimeout must be given: the entrance puts the default in before.
+// CheckShutdown validates a shutdown notification, and returns all invalid fields in one *InvalidError. Exactly one of
+// ExpectedCompletionAt and DrainTimeout must be set, so the caller applies the default first.
 func (l Limits) CheckShutdown(n *Shutdown) error {
 	var wrong FieldErrors
 	l.checkShutdownFields(&wrong, n)
@@ -92,16 +93,16 @@ func (l Limits) CheckShutdown(n *Shutdown) error {
 	return wrong.Err()
 }
 
-// CheckShutdownFromBus is CheckShutdown without the order of start and end. A sender on the bus gets no refusal, so a
-// window that ends before it starts is a drain of no time.
+// CheckShutdownFromBus is like CheckShutdown, but accepts a drain that ends before it starts. A sender on the bus would
+// never see the error, so such a drain is treated as having no length.
 func (l Limits) CheckShutdownFromBus(n *Shutdown) error {
 	var wrong FieldErrors
 	l.checkShutdownFields(&wrong, n)
 	return wrong.Err()
 }
 
-// CheckAssignment reports all fields that are out of range in one *InvalidError. The source is empty for work that no
-// peer has served.
+// CheckAssignment validates an assignment, and returns all invalid fields in one *InvalidError. The source is empty for
+// work that no peer has served.
 func (l Limits) CheckAssignment(a *Assignment) error {
 	var wrong FieldErrors
 	l.checkID(&wrong, "/target_instance_id", a.TargetInstanceID)
@@ -119,7 +120,7 @@ func (l Limits) CheckAssignment(a *Assignment) error {
 	return wrong.Err()
 }
 
-// CheckID judges one id, group or subscription under the given JSON pointer.
+// CheckID validates an instance id, a group name or a subscription name. pointer is the JSON pointer for the error.
 func (l Limits) CheckID(pointer, value string) error {
 	var wrong FieldErrors
 	l.checkID(&wrong, pointer, value)
@@ -213,7 +214,8 @@ func (l Limits) checkSubscriptions(wrong *FieldErrors, subscriptions []string) {
 	}
 }
 
-// pending shares the limits of subscriptions, because one record stores both.
+// checkPending validates the pending list. It counts towards the limits of the subscriptions, because one record stores
+// both.
 func (l Limits) checkPending(wrong *FieldErrors, h *Heartbeat) {
 	if len(h.Pending) == 0 {
 		return
@@ -228,7 +230,7 @@ func (l Limits) checkPending(wrong *FieldErrors, h *Heartbeat) {
 	}
 }
 
-// Holds reports whether a peer's record has room for a heartbeat's running and pending names.
+// FitsRecord reports whether a heartbeat's running and pending names are within the limits of a peer's record.
 func (l Limits) FitsRecord(h *Heartbeat) bool {
 	names, bytes := reportSize(h)
 	return names <= l.Subscriptions && bytes <= l.SubscriptionsBytes
@@ -259,7 +261,8 @@ func (l Limits) checkLabels(wrong *FieldErrors, labels map[string]string) {
 	}
 }
 
-// textFault returns why a text is not 0 to limit bytes of UTF-8 without control characters; "" when it is.
+// textProblem returns what is wrong with a text, or "" if it is UTF-8 of at most limit bytes without control
+// characters.
 func textProblem(text string, limit int) string {
 	if len(text) > limit {
 		return fmt.Sprintf("has %d bytes; it may have %d", len(text), limit)
@@ -272,7 +275,7 @@ func textProblem(text string, limit int) string {
 	return ""
 }
 
-// unusualFault is textFault's slow half, from the first byte that is not printable ASCII.
+// nonASCIIProblem is the slow path of textProblem, for the text from the first byte that is not printable ASCII.
 func nonASCIIProblem(text string) string {
 	if !utf8.ValidString(text) {
 		return "is not UTF-8"

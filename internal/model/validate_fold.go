@@ -6,13 +6,14 @@ import (
 )
 
 const (
-	// foldByScan is up to where comparing each with each is the fastest.
+	// maxScanLength is the longest list for which comparing all pairs is the fastest way to find a duplicate.
 	maxScanLength = 16
-	// foldSlots is a table's size for longer lists; it lives on the stack. Lists of more than half of it use a map.
+	// hashTableSlots is the size of the stack-allocated hash table for longer lists. Lists of more than half that size
+	// use a map.
 	hashTableSlots = 2048
 )
 
-// FoldDuplicates drops repeated values and keeps the order of first appearance. Without duplicates it returns the
+// RemoveDuplicates drops repeated values and keeps the order of first appearance. Without duplicates it returns the
 // given slice and, up to 1,024 values, does not allocate; with them it returns a new one and leaves the old alone.
 func RemoveDuplicates(values []string) []string {
 	at := firstDuplicate(values)
@@ -34,7 +35,7 @@ func RemoveDuplicates(values []string) []string {
 	return folded
 }
 
-// firstDuplicate is the index of the first value that stands earlier too, -1 without one.
+// firstDuplicate returns the index of the first value that repeats an earlier one, or -1.
 func firstDuplicate(values []string) int {
 	switch {
 	case ascending(values): // our client libraries send sorted lists

@@ -1,7 +1,7 @@
 package model
 
-// People read these words for the states of a subscription, on the dashboard, in chat messages and in the commands'
-// sentences. The API's values are older, and the glossary in docs/concepts.md maps them.
+// These are the user-facing words for the states of a subscription, on the dashboard, in chat messages and in the
+// commands' output. The API has its own values, and the glossary in docs/concepts.md maps them.
 const (
 	WordRunning       = "running"
 	WordHandingOver   = "handing over"

@@ -17,21 +17,23 @@ type Workload struct {
 	Group string `json:"group"`
 	// Subscriptions are names and ranges, as they were given.
 	Subscriptions []string `json:"subscriptions"`
-	// AlertAfter is how long a subscription may be free or stopping, StartWithin how long it may be starting.
+	// AlertAfter is how long a subscription may be unowned or stopping before an alarm is raised. StartWithin is how
+	// long it may take to start.
 	AlertAfter  time.Duration `json:"alert_after_ns"`
 	StartWithin time.Duration `json:"start_within_ns"`
-	// ReturnWithin is how long work waits for the same instance id to come back.
+	// ReturnWithin is how long a departed worker's subscriptions are reserved for a restart under the same instance id.
 	ReturnWithin time.Duration `json:"return_within_ns,omitempty"`
 	// ReportWithin is how long a handler may go without a report before it is stalled. 0 turns the check off.
 	ReportWithin time.Duration `json:"report_within_ns,omitempty"`
-	// KeepRemoved is how long a removed member gets its checkpoint and its pause back, if it is added again.
+	// KeepRemoved is how long a removed member's checkpoint and pause are kept, in case the member is added again.
 	KeepRemoved time.Duration `json:"keep_removed_ns,omitempty"`
-	// DismissAfter is how long an orphan that nothing declares may go without a worker, until it is dismissed. With 0,
-	// it stays.
+	// DismissAfter is how long an undeclared orphan may go without a worker before it is dismissed automatically. 0
+	// means never.
 	DismissAfter time.Duration `json:"dismiss_after_ns,omitempty"`
 	// WatchOnly turns placement off.
 	WatchOnly bool `json:"watch_only,omitempty"`
-	// StopWhenCutOff: a worker stops by itself when its heartbeats get no response, and its successor waits for that.
+	// StopWhenCutOff is true if a worker stops by itself when its heartbeats get no response. Its successor then waits
+	// for that.
 	StopWhenCutOff bool `json:"stop_when_cut_off,omitempty"`
 	// LogsURL is the template for a link to the logs of a run, or "": see LogsOf.
 	LogsURL string `json:"logs_url,omitempty"`
@@ -42,7 +44,7 @@ func DefaultWorkload(group string) Workload {
 	return Workload{Group: group, AlertAfter: 30 * time.Second, StartWithin: 5 * time.Minute}
 }
 
-// Phase is how far the ownership of a subscription is.
+// Phase is the stage of a subscription's ownership: free, starting, serving or stopping.
 type Phase string
 
 // The phases, in their order.
@@ -63,7 +65,8 @@ type Grant struct {
 	Checkpoint *Checkpoint
 	// Schedule comes with the Checkpoint of a step.
 	Schedule *Schedule
-	// Continues is the token of the worker's run that was cut off, if its value is still the newest. Otherwise it is 0.
+	// Continues is the fencing token of the worker's interrupted run, if that run's checkpoint is still the newest.
+	// Otherwise it is 0.
 	Continues uint64
 	// ExtraStep numbers an operator's request for one more step, or is 0.
 	ExtraStep uint64
@@ -76,25 +79,26 @@ type Stop struct {
 	Reason       RunEnd
 	// Last is true in a drain if no other worker offers the subscription.
 	Last bool
-	// Patience is how long a running step may go on, if the move is in no hurry.
+	// Patience is how long the worker may let a running step finish, if the move is not urgent.
 	Patience time.Duration
 }
 
-// ServeList is all that one worker is to serve.
+// ServeList is the complete list of subscriptions that the service tells one worker to run, stop or prepare.
 type ServeList struct {
 	Grants []Grant
 	Stops  []Stop
 	// Prepare has the subscriptions that the worker is to load while their owners still serve them. They have no token.
 	Prepare []Grant
-	// Revision is the entry that the list was read from.
+	// Revision is the number of the journal entry at which the list was computed.
 	Revision uint64
-	// Changed is the newest entry that granted or revoked something of what the worker has or must stop. A grant that
-	// was revoked unseen leaves Grants as they were, and still needs the worker to follow this revision.
+	// Changed is the number of the newest journal entry that granted or revoked one of the worker's subscriptions. It
+	// reveals a grant that was revoked before the worker saw it: Grants looks unchanged, but the worker must still
+	// acknowledge this revision.
 	Changed        uint64
 	StopWhenCutOff bool
 }
 
-// WhenCutOff is the public word for StopWhenCutOff.
+// WhenCutOff returns the API's value of when_cut_off for a StopWhenCutOff setting.
 func WhenCutOff(stop bool) string {
 	if stop {
 		return "stop"
@@ -102,7 +106,7 @@ func WhenCutOff(stop bool) string {
 	return "continue"
 }
 
-// Work is how far a worker is with one subscription.
+// Work is a worker's progress on one subscription.
 type Work struct {
 	Position      int64
 	HasPosition   bool
@@ -112,7 +116,7 @@ type Work struct {
 	Reports int64
 }
 
-// NoReport stands in Work.Reports for a handler that should report, and has not yet.
+// NoReport is the value of Work.Reports for a handler that is expected to report progress, but has not done so yet.
 const NoReport = -1
 
 // VersionLabel is the label by which placement recognises a rollout.
@@ -121,7 +125,8 @@ const VersionLabel = "version"
 // AddressLabel is the label that tells routers where a worker takes requests.
 const AddressLabel = "address"
 
-// The bounds of a list of names and ranges, and of a heartbeat's refusals. A record with them must fit into an entry.
+// These constants limit patterns, refusals and durations. The size limits ensure that a record fits into one journal
+// entry.
 const (
 	maxPatterns, maxPatternBytes = 1000, 32 << 10
 	maxRefusalBytes              = 16 << 10
@@ -136,7 +141,7 @@ const MinTeamTimeout = 5 * time.Second
 // MaxStuckAfter is the longest stuck_after.
 const MaxStuckAfter = 7 * 24 * time.Hour
 
-// CheckWorkload reports all fields that are out of range in one *InvalidError.
+// CheckWorkload validates a workload, and returns all invalid fields in one *InvalidError.
 func (l Limits) CheckWorkload(w *Workload) error {
 	var wrong FieldErrors
 	l.checkID(&wrong, "/group", w.Group)
@@ -172,7 +177,7 @@ func (l Limits) checkPatterns(wrong *FieldErrors, pointer string, patterns []str
 	l.checkPatternsWith(wrong, pointer, patterns, ranges.Parse)
 }
 
-// parseOffered reads an open range as one name.
+// parseOffered parses an entry of can_serve. An open range such as tenant-{..} counts as one name.
 func parseOffered(pattern string) (ranges.Range, error) {
 	if prefix, isOpen := ranges.Open(pattern); isOpen {
 		pattern = prefix
@@ -180,7 +185,8 @@ func parseOffered(pattern string) (ranges.Range, error) {
 	return ranges.Parse(pattern)
 }
 
-// patternsOf expands nothing, because every heartbeat repeats its list.
+// checkPatternsWith validates patterns with the given parser. It does not expand ranges, because every heartbeat
+// repeats its list.
 func (l Limits) checkPatternsWith(
 	wrong *FieldErrors, pointer string, patterns []string, parse func(string) (ranges.Range, error),
 ) {
@@ -262,5 +268,5 @@ func checkLoads(wrong *FieldErrors, loads map[string]float64) {
 	}
 }
 
-// ExportFormat marks the export of a group.
+// ExportFormat is the format identifier in a group's export file.
 const ExportFormat = "coordsvc-group-1"

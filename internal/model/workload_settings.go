@@ -8,11 +8,13 @@ type WorkloadSetting struct {
 	Key string
 	// Help is the comment in an example file.
 	Help string
-	// Of returns a time.Duration, a bool or a string, or a *time.Duration that is nil for the service's own setting.
+	// Value returns the setting's value in a workload: a time.Duration, a bool, a string, or a *time.Duration that is
+	// nil if the service's default applies.
 	Value func(*Workload) any
-	// OnlyPlaced is true if the setting means nothing to workers that choose their own work.
+	// OnlyPlaced is true if the setting means nothing to watched workers.
 	OnlyPlaced bool
-	// Recent is true if some released commands reject the key. A file leaves it out while it has its default.
+	// OmitDefault is true if older releases of the commands reject the key, so that a file leaves it out while it has
+	// its default.
 	OmitDefault bool
 }
 

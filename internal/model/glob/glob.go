@@ -8,11 +8,11 @@ import (
 	"unicode/utf8"
 )
 
-// Match reports whether the pattern matches all of the text. The patterns are those of path.Match, but for the
-// slash. Its time is at most the product of the lengths. A malformed pattern, which Check refuses, matches nothing
-// from the fault on.
+// Match reports whether the pattern matches the whole text. The syntax is that of path.Match, except that a slash is an
+// ordinary character. The running time is at most the product of the two lengths. A malformed pattern, which Check
+// rejects, never matches.
 func Match(pattern, text string) bool {
-	// Where to go on after the newest star: one star is enough, for what an earlier one could take, it could take too.
+	// The position to backtrack to. Only the latest star is needed, because it can match whatever an earlier one could.
 	star := -1
 	resume := 0
 	p := 0
@@ -41,7 +41,8 @@ func Match(pattern, text string) bool {
 	return strings.Trim(pattern[p:], "*") == ""
 }
 
-// one reports whether the first element of the pattern, which is no star, matches the character, and how long it is.
+// matchElement reports whether the pattern's first element, which must not be a star, matches r. It also returns the
+// element's length.
 func matchElement(pattern string, r rune) (width int, ok bool) {
 	if pattern == "" {
 		return 0, false
@@ -56,7 +57,8 @@ func matchElement(pattern string, r rune) (width int, ok bool) {
 	return width, err == nil && c == r
 }
 
-// class reports whether the class that the pattern begins with has the character; width 0 when it is malformed.
+// matchClass reports whether the character class at the start of the pattern contains r. width is 0 if the class is
+// malformed.
 func matchClass(pattern string, r rune) (width int, ok bool) {
 	rest := pattern[1:]
 	rest, negated := strings.CutPrefix(rest, "^")
@@ -72,7 +74,7 @@ func matchClass(pattern string, r rune) (width int, ok bool) {
 	return len(pattern) - len(rest) + 1, found != negated
 }
 
-// between reads one character of a class, or two with a hyphen between them; size 0 when there is none.
+// readClassRange reads one character of a class, or a range such as a-z. size is 0 if there is neither.
 func readClassRange(rest string) (low, high rune, size int) {
 	low, size, err := readClassChar(rest)
 	if err != nil {
@@ -89,7 +91,7 @@ func readClassRange(rest string) (low, high rune, size int) {
 	return low, high, size + 1 + width
 }
 
-// member reads a character within a class, where hyphens and brackets have a meaning of their own.
+// readClassChar reads one character inside a class, where hyphens and brackets are special.
 func readClassChar(rest string) (r rune, width int, err error) {
 	if rest == "" || rest[0] == '-' || rest[0] == ']' {
 		return 0, 0, errPattern
@@ -97,7 +99,7 @@ func readClassChar(rest string) (r rune, width int, err error) {
 	return readLiteral(rest)
 }
 
-// literal reads a character that stands for itself, or one behind a backslash.
+// readLiteral reads an ordinary character, or one that is escaped with a backslash.
 func readLiteral(pattern string) (r rune, width int, err error) {
 	escaped := 0
 	if strings.HasPrefix(pattern, `\`) {
@@ -133,7 +135,7 @@ func Check(pattern string) string {
 	return ""
 }
 
-// MatchPlain is Match for patterns in which * and ? have a meaning, and nothing else has. There are no malformed ones.
+// MatchPlain is like Match, but only * and ? are special, so no pattern is malformed.
 func MatchPlain(pattern, text string) bool {
 	quoted := strings.ReplaceAll(strings.ReplaceAll(pattern, `\`, `\\`), `[`, `\[`)
 	return Match(quoted, text)

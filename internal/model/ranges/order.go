@@ -8,7 +8,7 @@ import (
 
 func isDigit(c byte) bool { return '0' <= c && c <= '9' }
 
-// Compare orders names as people count: partition-2 comes before partition-10.
+// Compare orders names in natural order: partition-2 comes before partition-10.
 func Compare(a, b string) int {
 	common := 0
 	for common < len(a) && common < len(b) && a[common] == b[common] {

@@ -8,13 +8,13 @@ import (
 	"strings"
 )
 
-// MaxNames is how many names one list may stand for.
+// MaxNames is the maximum number of names that one list may expand to.
 const MaxNames = 10_000
 
-// meant matches ranges, and mistyped ones. Other braces are ordinary characters.
+// rangeLike matches ranges, including mistyped ones. Other braces are ordinary characters.
 var rangeLike = regexp.MustCompile(`\{[\d\s-]*(\.\.+|…|-|–)[\d\s.-]*\}`)
 
-// Range is one entry of a list. A plain name has one member.
+// Range is a parsed pattern such as invoices-{0..15}. A plain name is a range with one member.
 type Range struct {
 	prefix, suffix     string
 	first, last, width int
@@ -77,7 +77,7 @@ func newRange(prefix, ends, suffix string) (Range, error) {
 // Len counts the members.
 func (r Range) Len() int { return r.last - r.first + 1 }
 
-// Member returns the name at a place, and its number as the name has it. A plain name has the number "".
+// Member returns the i-th name, and its number as it appears in the name. A plain name has the number "".
 func (r Range) Member(i int) (name, number string) {
 	if r.width > 0 {
 		number = strconv.Itoa(r.first + i)
@@ -122,7 +122,7 @@ func Common(a, b Range) (name string, found bool) {
 	return "", false
 }
 
-// Expand lists the names of checked patterns, each once.
+// Expand returns the distinct names that the patterns stand for. The patterns must be valid.
 func Expand(patterns []string) (names []string) {
 	seen := map[string]bool{}
 	for _, pattern := range patterns {
@@ -137,7 +137,7 @@ func Expand(patterns []string) (names []string) {
 	return names
 }
 
-// Count is how many names checked patterns stand for. A name that two patterns have counts twice.
+// Count returns how many names valid patterns expand to. A name that is in two patterns counts twice.
 func Count(patterns []string) (n int) {
 	for _, pattern := range patterns {
 		r, _ := Parse(pattern)
@@ -146,7 +146,7 @@ func Count(patterns []string) (n int) {
 	return n
 }
 
-// open ends a pattern that stands for every declared name with the same beginning.
+// openSuffix ends a pattern that matches every declared name with the same prefix.
 const openSuffix = "{..}"
 
 // Open returns the prefix of an open range such as tenant-{..}. Parse refuses such a pattern.

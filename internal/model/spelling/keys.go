@@ -6,14 +6,14 @@ import (
 	"strings"
 )
 
-// MeantKey returns the known key that an unknown key of an object very likely means, or "". given has all the object's
-// keys. A synonym means something else if the known key is given too.
+// IntendedKey returns the known key that an unknown key was very likely meant to be, or "". given lists all keys of the
+// object. A synonym does not count if the known key is present too.
 func IntendedKey(key string, given, known []string) string {
 	absent := slices.DeleteFunc(slices.Clone(known), func(k string) bool { return slices.Contains(given, k) })
 	return cmp.Or(SameExceptStyle(key, known), NearMiss(key, absent))
 }
 
-// NotKnown continues a sentence about an unknown key.
+// NotKnown returns the rest of a sentence about an unknown key, with the suggestion if there is one.
 func NotKnown(meant string) string {
 	if strings.HasSuffix(meant, "_seconds") {
 		meant += ", a number"
@@ -21,5 +21,5 @@ func NotKnown(meant string) string {
 	return "is not known; did you mean " + meant + "?"
 }
 
-// IgnoredKey is the warning about a key for which MeantKey has found another.
+// IgnoredKey returns the warning about an unknown key that looks like a typo of meant.
 func IgnoredKey(key, meant string) string { return key + " " + NotKnown(meant) + " It was ignored." }

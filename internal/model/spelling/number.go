@@ -2,7 +2,7 @@ package spelling
 
 import "strconv"
 
-// Grouped returns a count with thousands separators.
+// WithCommas formats a number with thousands separators.
 func WithCommas(n int) string {
 	s := strconv.Itoa(n)
 	for i := len(s) - 3; i > 0; i -= 3 {

@@ -1,4 +1,5 @@
-// Package spelling knows how people write: mistyped names, durations with days, and numbers with separators.
+// Package spelling suggests corrections for mistyped names, and parses and formats durations, numbers and names for
+// people.
 package spelling
 
 import (
@@ -9,7 +10,7 @@ import (
 )
 
 // Nearest returns the known name that differs from name by the fewest letters, or "" if all differ by more than three.
-// It suits a refusal of every unknown name, where a wrong guess does no harm.
+// It is meant for error messages, where a wrong guess does no harm.
 func Nearest(name string, known []string) (best string) {
 	least := 4
 	for _, candidate := range slices.Sorted(slices.Values(known)) {
@@ -21,7 +22,7 @@ func Nearest(name string, known []string) (best string) {
 	return best
 }
 
-// DidYouMean continues a message with the nearest known name, if there is one.
+// DidYouMean returns a suggestion to append to an error message, or "" if no known name is similar.
 func DidYouMean(name string, known []string) string {
 	if best := Nearest(name, known); best != "" {
 		return "; did you mean " + best + "?"
@@ -38,7 +39,7 @@ func NearMiss(key string, known []string) string {
 	return cmp.Or(SameExceptStyle(key, known), find(key, known, synonym), find(key, known, mistyped))
 }
 
-// Respelt returns the known key that differs from key only by case, separators or unit, or "".
+// SameExceptStyle returns the known key that differs from key only by case, separators or unit, or "".
 func SameExceptStyle(key string, known []string) string { return find(key, known, sameStem) }
 
 func find(key string, known []string, matches func(typed, known string) bool) string {
@@ -52,7 +53,7 @@ func find(key string, known []string, matches func(typed, known string) bool) st
 	return ""
 }
 
-// fold keeps only letters and digits, in lower case.
+// normalise keeps only letters and digits, in lower case.
 func normalise(key string) string {
 	return strings.Map(func(r rune) rune {
 		if unicode.IsLetter(r) || unicode.IsDigit(r) {
@@ -106,7 +107,7 @@ func mistyped(typed, known string) bool {
 	return min(editDistance(typed, known), editDistance(withoutUnit(typed), withoutUnit(known))) <= allowed
 }
 
-// distance counts the letters to add, drop, change or swap with a neighbour, to get from a to b.
+// editDistance counts the letters to add, drop, change or swap with a neighbour, to get from a to b.
 func editDistance(a, b string) int {
 	var twoBack, back []int
 	row := make([]int, len(b)+1)

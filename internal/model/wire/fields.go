@@ -22,7 +22,7 @@ func (f *Fields) Time(pointer string, text *string) time.Time {
 	return t
 }
 
-// Group is the group that a message names, or the default one. An empty name is wrong.
+// Group returns the group that a message names, or the default group if it names none. An empty name is an error.
 func (f *Fields) Group(name *string) string {
 	switch {
 	case name == nil:
@@ -40,15 +40,15 @@ func (f *Fields) Require(pointer string, present bool) {
 	}
 }
 
-// RequireID records a missing instance id together with the warnings about mistyped keys, which name its likely cause.
-// Many senders show only the error. Without such warnings, the check of the message's values reports the id.
+// RequireID records a missing instance id together with the warnings about mistyped keys, which are its likely cause,
+// because many senders show only the error. If there are no such warnings, it leaves the id to the later validation.
 func (f *Fields) RequireID(id string, typos []string) {
 	if id == "" && len(typos) > 0 {
 		f.Add("/instance_id", "is required; "+strings.Join(typos, " "))
 	}
 }
 
-// Value is what p points to, or the zero value.
+// Value returns *p, or the zero value if p is nil.
 func Value[T any](p *T) (value T) {
 	if p != nil {
 		value = *p

@@ -7,7 +7,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model"
 )
 
-// Heartbeat has the same form over HTTP and RabbitMQ. nil is an absent key: only present ones can end a drain.
+// Heartbeat is the JSON form of a heartbeat, over both HTTP and RabbitMQ. A nil field was absent, which matters because
+// only explicit values can end a drain.
 type Heartbeat struct {
 	InstanceID    *string           `json:"instance_id"`
 	Timestamp     *string           `json:"timestamp"`
@@ -34,7 +35,8 @@ type Heartbeat struct {
 	Flush         bool              `json:"flush,omitzero"`
 }
 
-// Save is a checkpoint in a heartbeat. Its value is a text, so that no value can make the heartbeat malformed.
+// Save is the JSON form of a checkpoint in a heartbeat. The value is a string, so that a bad value cannot make the
+// whole heartbeat malformed.
 type Save struct {
 	Subscription   string            `json:"subscription"`
 	Token          int64             `json:"fencing_token"`
@@ -52,7 +54,7 @@ func savesOf(all []Save) (saves []model.Save) {
 	return saves
 }
 
-// Work is how far a worker is with one subscription.
+// Work is the JSON form of a worker's progress on one subscription.
 type Work struct {
 	Position      *int64   `json:"position,omitzero"`
 	BehindSeconds float64  `json:"behind_seconds,omitzero"`
@@ -91,7 +93,8 @@ func nilIfEmpty(texts map[string]string) map[string]string {
 	return texts
 }
 
-// Message converts it. typos are the warnings of its decoder.
+// ToModel converts the heartbeat, and records invalid fields in f. typos are the decoder's warnings about mistyped
+// keys.
 func (h *Heartbeat) ToModel(f *Fields, typos []string) model.Heartbeat {
 	work, loads := splitWork(h.Work)
 	if i := slices.Index(typos, versionBesideLabels); i >= 0 && h.Labels[model.VersionLabel] != "" {

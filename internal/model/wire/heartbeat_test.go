@@ -268,7 +268,7 @@ func FuzzDecodeHeartbeat(f *testing.F) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		// encoding/json does not know the forms of habits.go, so it gets them rewritten.
+		// encoding/json does not know the forms of quirks.go, so it gets them rewritten.
 		if err := json.Unmarshal(normaliseValue(exact, reflect.TypeOf(theirs), false), &theirs); err != nil {
 			t.Fatalf("accepted a wrong type: %q: %v", data, err)
 		}

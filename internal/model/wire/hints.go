@@ -8,9 +8,9 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 )
 
-// The parser says what is wrong at a byte. These functions add what the sender's author should change.
+// The JSON parser only says what is wrong at which byte. The functions in this file add a hint on how to fix it.
 
-// syntaxRemedy continues the error about a body that is not JSON from an offset on.
+// syntaxHint returns a hint to append to a syntax error at the given offset.
 func syntaxHint(data []byte, offset int64) string {
 	body := bytes.TrimSpace(data)
 	switch {
@@ -28,7 +28,8 @@ func syntaxHint(data []byte, offset int64) string {
 	return "; write the body with a JSON library, or in a shell with jq"
 }
 
-// typeRemedy continues the error about a value of the wrong kind. The pointer is "" for the whole body.
+// typeHint returns a hint to append to the error about a value of the wrong type. The pointer is "" for the whole
+// body.
 func typeHint(at jsontext.Pointer, want, got jsontext.Kind) string {
 	switch key := at.LastToken(); {
 	case at == "" && got == '"':

@@ -29,7 +29,7 @@ type Error struct {
 // Unwrap makes it a *model.InvalidError for callers that need not know more.
 func (e *Error) Unwrap() error { return &e.InvalidError }
 
-// Malformed is the error for a text that is not JSON.
+// Malformed returns the error for a body that is not valid JSON.
 func Malformed(pointer, detail string) error {
 	return &Error{model.InvalidError{Fields: []model.FieldError{{Pointer: pointer, Detail: detail}}}, true}
 }
@@ -54,7 +54,8 @@ func Unmarshal(data []byte, into any) error {
 	return &Error{InvalidError: model.InvalidError{Fields: wrong}}
 }
 
-// isShallowObject is a quick test. It is false for a wide object too.
+// isShallowObject cheaply reports whether data is an object that cannot exceed MaxDepth. It may return false for an
+// object that is only wide.
 func isShallowObject(data []byte) bool {
 	return jsontext.Value(data).Kind() == '{' &&
 		bytes.Count(data, []byte("{"))+bytes.Count(data, []byte("[")) <= MaxDepth
@@ -109,7 +110,7 @@ func unmarshalFields(data []byte, into any) (wrong model.FieldErrors) {
 	return wrong
 }
 
-// describe words an error of the library in JSON's terms instead of Go's.
+// describe rewords an error of the JSON library, so that it names JSON types instead of Go types.
 func describe(field string, err error) (pointer, detail string) {
 	e, is := errors.AsType[*json.SemanticError](err)
 	switch {

@@ -12,9 +12,9 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model"
 )
 
-// DecodePlain reads the heartbeats that our packages send, faster than the library and with less stack. It knows no
-// unknown keys, and outside checkpoints only ASCII without escapes. It leaves the rest to the library.
-// FuzzDecodePlain compares the two.
+// DecodePlain is a fast path for the heartbeats that our client libraries send. It returns false for unknown keys and,
+// outside checkpoints, for escapes and non-ASCII text, and the caller then uses the JSON library. FuzzDecodePlain
+// compares the two.
 //
 // This and the hand-written reply in package api each save about a tenth of the processor time of a service with 1,000
 // idle workers. To measure it, run the load of BenchmarkHeldAtRest on builds with and without them.
@@ -181,7 +181,7 @@ func (p *fastDecoder) stepReport() *model.StepReport {
 	return &r
 }
 
-// escapedText reads any string.
+// escapedText reads a string that may contain escapes and non-ASCII text.
 func (p *fastDecoder) escapedText() string {
 	start := p.rest
 	p.require(p.take('"'))

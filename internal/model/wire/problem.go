@@ -7,7 +7,8 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 )
 
-// WriteProblem responds with an RFC 9457 problem, for refusals that never reach a handler of the API.
+// WriteProblem writes an RFC 9457 problem response. It is for requests that are rejected before they reach a handler of
+// the API.
 func WriteProblem(w http.ResponseWriter, status int, kind, title, detail string) {
 	w.Header().Set("Content-Type", "application/problem+json")
 	w.Header().Set("Cache-Control", "no-store")

@@ -20,12 +20,13 @@ import (
 //	a number or boolean as an id or a label  its literal text   any language, for a process id or a commit hash
 //	null as a label                          no label           any language, for a variable that is not set
 //
-// Only a message that is refused as it stands is rewritten, so no accepted message changes its meaning.
+// Only a message that would otherwise be rejected is rewritten, so no accepted message changes its meaning.
 
 // idKeys are the keys whose value is a name. Other strings, such as a timestamp or an intent, have no numeric form.
 const idKeys = "instance_id target_instance_id source_instance_id incarnation identity group subscription"
 
-// withoutHabits rewrites a well-formed value for a Go type. It leaves what it does not know to the decoder's errors.
+// normaliseValue rewrites well-formed JSON into the form that the Go type expects, by the table above. It leaves other
+// mismatches for the decoder to report.
 func normaliseValue(value jsontext.Value, into reflect.Type, isName bool) jsontext.Value {
 	switch kind := into.Kind(); {
 	case kind == reflect.Pointer:
@@ -71,7 +72,7 @@ func normaliseObject(value jsontext.Value, into reflect.Type) jsontext.Value {
 	return enclose("{", rewritten, "}")
 }
 
-// fieldWithoutHabits takes a nil type for an unknown key.
+// normaliseField normalises one member of an object. into is nil for an unknown key.
 func normaliseField(m member, into reflect.Type) jsontext.Value {
 	switch {
 	case into == nil:
@@ -112,7 +113,7 @@ func isOneName(value jsontext.Value) bool {
 
 func isIndex(key string) bool { return key != "" && strings.Trim(key, "0123456789") == "" }
 
-// member is a part of an object, or without a key, of an array.
+// member is a key and value of an object, or an element of an array, which has no key.
 type member struct {
 	key       string
 	quotedKey jsontext.Value

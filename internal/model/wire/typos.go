@@ -17,12 +17,12 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model/spelling"
 )
 
-//nolint:gochecknoglobals // constant, like valueRules
+//nolint:gochecknoglobals // constant, like customUnmarshalers
 var onlyKnownKeys = json.JoinOptions(customUnmarshalers, json.RejectUnknownMembers(true))
 
-// UnmarshalWithTypos is Unmarshal for a worker's message, which may have the habits in habits.go. It also returns a
-// warning for each ignored key that very likely means a known one, even together with an error. A message without
-// habits or unknown keys costs no more.
+// UnmarshalWithTypos is like Unmarshal, but for a worker's message. It tolerates the encoder quirks in quirks.go, and
+// returns a warning for each ignored key that looks like a typo, even together with an error. A regular message costs
+// no more than with Unmarshal.
 func UnmarshalWithTypos(data []byte, into any) (typos []string, _ error) {
 	withinDepth := isShallowObject(data) || jsontext.Value(data).Kind() == '{' && checkSyntax(data) == nil
 	if withinDepth && json.Unmarshal(data, into, onlyKnownKeys) == nil {
@@ -36,8 +36,8 @@ func UnmarshalWithTypos(data []byte, into any) (typos []string, _ error) {
 	return typos, err
 }
 
-// typosIn reads one value. It checks only the first element of a list or a map, because the same code wrote them all.
-// It leaves syntax errors to Unmarshal.
+// findTypos reads one value, and returns warnings about its mistyped keys. It checks only the first element of a list
+// or a map, because the same code wrote them all. It leaves syntax errors to Unmarshal.
 func findTypos(dec *jsontext.Decoder, into reflect.Type) (typos []string) {
 	given := dec.PeekKind()
 	switch kind := into.Kind(); {
@@ -88,11 +88,12 @@ func typosInObject(dec *jsontext.Decoder, f *structKeys) (typos []string) {
 
 const versionBesideLabels = `version was ignored, because it must be a label: send "labels": {"version": "v2"}.`
 
-// form has the keys of a struct.
+// structKeys describes the JSON keys of a struct type.
 type structKeys struct {
 	fields map[string]reflect.Type
 	mu     sync.Mutex
-	// judged has the result for each set of keys. A worker repeats its keys, and comparing them costs ten decodings.
+	// cache has the warnings for each set of keys. A worker repeats its keys, and comparing them costs as much as ten
+	// decodings.
 	cache map[string][]string
 }
 

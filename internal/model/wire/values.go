@@ -12,7 +12,7 @@ import (
 
 var errDuplicate = errors.New("is a duplicate key; send it once")
 
-// valueRules covers the types for which the contract differs from the library.
+// customUnmarshalers decodes the types for which the API contract differs from the JSON library's behaviour.
 var customUnmarshalers = json.WithUnmarshalers(json.JoinUnmarshalers( //nolint:gochecknoglobals // constant; it caches lookups
 	unmarshalerFor('0', "an integer", readInteger),
 	unmarshalerFor('[', "an array of strings", readNames),
@@ -37,7 +37,7 @@ func unmarshalerFor[T any](
 	})
 }
 
-// Expect returns an error that names the next value, unless it is of a kind.
+// Expect returns an error unless the next JSON value has the given kind. name describes that kind in the error.
 func Expect(dec *jsontext.Decoder, kind jsontext.Kind, name string) error {
 	got := dec.PeekKind()
 	if got == kind {
@@ -66,7 +66,7 @@ func readString(dec *jsontext.Decoder) (string, error) {
 	return token.String(), err
 }
 
-// Elements calls read until the array or object that comes next has ended.
+// ForEachElement calls read for each element of the next array or object.
 func ForEachElement(dec *jsontext.Decoder, read func() error) error {
 	_, err := dec.ReadToken()
 	for err == nil && dec.PeekKind() != ']' && dec.PeekKind() != '}' {
@@ -78,7 +78,7 @@ func ForEachElement(dec *jsontext.Decoder, read func() error) error {
 	return err
 }
 
-// readNames drops repeated names.
+// readNames reads an array of strings, without duplicates.
 func readNames(dec *jsontext.Decoder) ([]string, error) {
 	names := make([]string, 0, 4)
 	err := ForEachElement(dec, func() error {
@@ -104,7 +104,7 @@ func readStringMap(dec *jsontext.Decoder) (map[string]string, error) {
 }
 
 // unmarshalRaw copies a value without its white space. Only a member's config and a checkpoint's value may be something
-// else than an object.
+// other than an object.
 func unmarshalRaw(dec *jsontext.Decoder, to *jsontext.Value) error {
 	if dec.PeekKind() == 'n' {
 		return dec.SkipValue()
