@@ -10,17 +10,18 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// A proxy or a sidecar has few connections. While all of them wait for the writer, the heartbeats of living workers
-// queue up in front of the service. A watched worker gets that time back, but only on this evidence:
+// A proxy or a sidecar has few connections. While all of them are waiting for the writer, the heartbeats of healthy
+// workers queue up in front of the service. A watched worker's timeout is extended by that time, but only if both of
+// these hold:
 //
-//   - A crowd of heartbeats waits for the writer, each from a worker that is new or late. Workers that keep their pace
-//     show that nothing queues up, however many of them wait.
-//   - The worker's group is part of that crowd, or no other worker of the group has kept its pace since the worker's
-//     last heartbeat. In a queue, the heartbeats of such a witness would have been held up too.
+//   - There is congestion: many heartbeats from new or late workers are waiting for the writer. Heartbeats that arrive
+//     on time do not count, because they show that nothing is queued.
+//   - The worker's group is part of that congestion, or no other worker of the group has been on time since the
+//     worker's last heartbeat. A queue would have delayed the other workers too.
 const (
-	// crowd is how many waiting heartbeats can occupy all connections of a proxy or a sidecar.
+	// congestionThreshold is how many waiting heartbeats can occupy all connections of a proxy or a sidecar.
 	congestionThreshold = 16
-	// witnesses is how many workers of a group are checked for their pace.
+	// maxPunctualityChecks is how many workers of a group are checked for whether their heartbeats arrive on time.
 	maxPunctualityChecks = 20
 )
 
@@ -29,16 +30,18 @@ type backlog struct {
 	// waiting counts the heartbeats of new or late workers that wait for the writer, by group. total is their sum.
 	waiting map[string]int
 	total   int
-	// shares has the groups that were in a crowd within their last heartbeat timeout.
+	// shares has the groups that were part of a congestion within their last heartbeat timeout.
 	shares map[string]congestionShare
-	// unbroken is how long the present crowd has been waiting. Heartbeats in a proxy may have waited for all of that.
+	// unbroken is how long the current congestion has lasted. Heartbeats in a proxy may have waited for all of that
+	// time.
 	unbroken time.Duration
-	// sustained adds up the crowds that follow each other within calmAfter. The last of them was seen at seenAt.
+	// sustained is the total length of the congestions that followed each other within calmAfter. The last of them was
+	// seen at seenAt.
 	sustained time.Duration
 	seenAt    time.Time
 }
 
-// crowdShare is for how long a group has had a heartbeat in the crowd, and when last.
+// congestionShare records for how long a group's heartbeats have been part of a congestion, and when they last were.
 type congestionShare struct {
 	length time.Duration
 	seenAt time.Time
@@ -48,8 +51,8 @@ func newBacklog() backlog {
 	return backlog{waiting: map[string]int{}, shares: map[string]congestionShare{}}
 }
 
-// MayQueueOthers reports whether a heartbeat that must wait for the writer counts towards a crowd. previous is when its
-// sender was heard before. A placed worker has connections of its own.
+// MayQueueOthers reports whether a heartbeat that must wait for the writer counts as a sign of congestion. previous is
+// when its sender was last heard. A placed worker never counts, because it has connections of its own.
 func (m *Monitor) MayQueueOthers(hb *model.Heartbeat, arrived, previous time.Time) bool {
 	if hb.CanServe != nil || hb.OverBus {
 		return false
@@ -59,10 +62,12 @@ func (m *Monitor) MayQueueOthers(hb *model.Heartbeat, arrived, previous time.Tim
 	return isNew || arrived.Sub(previous) > m.lateAfter(hb.Group)
 }
 
-// lateAfter is half as long again as the interval that the service asks a group's workers for.
+// lateAfter returns the time between two heartbeats from which a worker counts as late. It is 1.5 times the interval
+// that the service asks for.
 func (m *Monitor) lateAfter(group string) time.Duration { return m.rules.Timeout(group) / 2 }
 
-// CountWaiting is called with 1 before such a heartbeat waits for the writer, and with -1 afterwards.
+// CountWaiting counts the heartbeats that are waiting for the writer. Call it with 1 before the wait, and with -1
+// afterwards.
 func (m *Monitor) CountWaiting(group string, change int) {
 	b := &m.backlog
 	b.mu.Lock()
@@ -74,7 +79,7 @@ func (m *Monitor) CountWaiting(group string, change int) {
 	}
 }
 
-// noteBacklog accounts for the time since the last tick. It returns how long the present crowd has been waiting.
+// updateCongestion accounts for the time since the last tick. It returns how long the current congestion has lasted.
 func (m *Monitor) updateCongestion(now time.Time, elapsed time.Duration) time.Duration {
 	b := &m.backlog
 	b.mu.Lock()
@@ -102,24 +107,26 @@ func (m *Monitor) updateCongestion(now time.Time, elapsed time.Duration) time.Du
 	return b.unbroken
 }
 
-// isInCrowd is false for a group of which only a few workers happen to join during another group's mass join.
+// isCongested reports whether a group's own heartbeats have been a substantial part of the congestion. It is false if
+// only a few of its workers happen to join during another group's mass join.
 func (m *Monitor) isCongested(group string) bool {
 	m.backlog.mu.Lock()
 	defer m.backlog.mu.Unlock()
 	return m.backlog.shares[group].length >= m.rules.Timeout(group)/3
 }
 
-// excuses extends the timeouts that expire in one ledger entry.
+// timeoutExtender decides which of the heartbeat timeouts that expire in one ledger entry are extended because of
+// congestion.
 type timeoutExtender struct {
 	*Monitor
 
 	d *state.Draft
-	// onPaceSince caches the results of witnessOf.
+	// onPaceSince caches the results of lastOnTimeSince.
 	onPaceSince map[string]time.Time
 }
 
-// extend gives an expired timeout the time for which its heartbeats may have queued up. It returns false if the timeout
-// stands.
+// extend extends an expired timeout by the time for which the worker's heartbeats may have been queued. It returns
+// false if the worker times out after all.
 func (e *timeoutExtender) extend(name string) bool {
 	if e.d.Peers.Get(name).Placed() || !e.Presence.MayBeBlocked(name) {
 		return false
@@ -131,7 +138,8 @@ func (e *timeoutExtender) extend(name string) bool {
 	return e.Presence.ExtendIfBlocked(name)
 }
 
-// witnessOf returns the latest time since which a worker of a group has been heard twice, and on time.
+// lastOnTimeSince returns the start of the latest interval in which any worker of a group has sent two heartbeats on
+// time. It shows that the group's heartbeats were getting through.
 func (e *timeoutExtender) lastOnTimeSince(group string) time.Time {
 	since, checked := e.onPaceSince[group]
 	if checked {

@@ -9,11 +9,12 @@ import (
 // Detection says how soon the death of a peer's process would be noticed.
 type Detection struct {
 	After time.Duration
-	// By is lifeline, connection or timeout.
+	// By names the mechanism: "lifeline", "connection" or "timeout". Reason explains in a sentence why it applies.
 	By, Reason string
 }
 
-// DetectionOf returns the zero value for a peer that is stale, or whose crash would change nothing.
+// DetectionOf returns how soon a crash of the peer would be noticed. It returns the zero value if the peer is stale, or
+// if its crash would change nothing.
 func (m *Monitor) DetectionOf(s *state.State, p *state.Peer, connected bool) Detection {
 	timeout := m.rules.Peers().TimeoutOf(p)
 	byTimeout := func(reason string) Detection { return Detection{timeout, "timeout", reason} }

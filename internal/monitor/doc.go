@@ -1,5 +1,6 @@
-// Package monitor has the leader's memory: heartbeats, held connections, lags, loads, and the timeouts of peers, leases
-// and progress. None of it is stored. A new leader restarts every timeout from the stored records.
+// Package monitor keeps the leader's in-memory state: the latest heartbeats, lags and loads, the held heartbeats (long
+// polls), and the timeouts of peers, leases and progress. None of it is stored. A new leader restarts every timeout
+// from the stored records.
 //
 // The coordinator passes each heartbeat to Record. The ledger's writer calls Reconcile for each entry, which applies
 // the expired timeouts through the rules. It then calls Stored, which starts and stops timeouts, and wakes held

@@ -11,7 +11,7 @@ import (
 // mistake.
 const maxHeldOfPeer = 4
 
-// HeldHeartbeat is a heartbeat request that waits for a change of its reply.
+// HeldHeartbeat is a long-polling heartbeat request, which waits until its response changes.
 type HeldHeartbeat struct {
 	incarnation string
 	// Changed receives a value when the reply may have changed. It is closed if a newer request replaces this one.

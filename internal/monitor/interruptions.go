@@ -11,17 +11,17 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// Whatever restarts, stops or extends heartbeat timeouts must call interrupt. The rules add those times up, and raise
-// an alarm if the service stays blind: see notify.NoteSuspension.
+// Any code that restarts, suspends or extends heartbeat timeouts must call interrupt. The rules add up those periods,
+// and raise an alarm if crash detection stays suspended: see notify.UpdateSuspensionAlarm.
 
 // Cause is why crash detection is interrupted.
 type Cause int32
 
 // The causes. The first three restart the heartbeat timeouts.
 const (
-	// NoLeader is a new term, or a time in which no replica could lead.
+	// NoLeader means that there was a failover, or that no replica could lead.
 	NoLeader Cause = iota + 1
-	// RefusedCallers is a replica at one of its own limits, such as open files.
+	// RefusedCallers means that a replica has refused connections at one of its own limits, such as open files.
 	RefusedCallers
 	pausedProcess
 	unavailableBus
@@ -34,7 +34,7 @@ const (
 	steadyAfter = 15 * time.Second
 	// maxSteadyAfter keeps a group with a timeout of hours from holding the alarm open for that long.
 	maxSteadyAfter = 3 * time.Minute
-	// storeTime lets the writer store the timeouts that have expired.
+	// storeTime is the extra time that the writer needs to store the timeouts that have expired.
 	storeTime = 2 * time.Second
 	// stalledAfter is how long the writer may go without applying the expired timeouts.
 	stalledAfter = 10 * time.Second
@@ -56,13 +56,14 @@ func (m *Monitor) RecordWriteDuration(took time.Duration) {
 	m.interruptions.writeTook.Store(int64(took))
 }
 
-// NoteLeaderless records that this replica has known no leader from a time until now.
+// RecordLeaderless records that this replica has known no leader from a time until now.
 func (m *Monitor) RecordLeaderless(since time.Time) { m.interrupt(NoLeader, since) }
 
 // interrupt records that crash detection has not worked from a time until now.
 func (m *Monitor) interrupt(cause Cause, since time.Time) {
 	now := m.opts.Now()
 	steady := steadyAfter
+	// These causes restart the timeouts, so detection works again only after a whole timeout.
 	if cause <= pausedProcess {
 		steady = min(m.rules.LongestTimeout(), maxSteadyAfter) + storeTime
 	}

@@ -6,15 +6,15 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// overtaken is how long after the close of a lifeline the dead process's last heartbeat may still arrive.
+// lastHeartbeatGrace is how long after the close of a lifeline the dead process's last heartbeat may still arrive.
 const lastHeartbeatGrace = 500 * time.Millisecond
 
-// TrustsLifelines reports whether the close of a lifeline moves work in a group.
+// TrustsLifelines reports whether a closed lifeline counts as a crash in a group.
 func (m *Monitor) TrustsLifelines(s *state.State, group string) bool {
 	return m.rules.LifelineTimeout(group) > 0 && disconnectCanMeanCrash(s, group)
 }
 
-// NoteClosedLifeline starts a peer's lifeline timeout, unless the lifeline was that of an earlier process.
+// LifelineClosed starts a peer's lifeline timeout, unless the lifeline was that of an earlier process.
 func (m *Monitor) LifelineClosed(name, incarnation string) {
 	p := m.Peer(name)
 	if p == nil || p.Incarnation != incarnation {

@@ -9,23 +9,26 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model"
 )
 
-// A group that stays at a limit is logged this often. Trimming is what a full history does all day.
+// These limit how often a group that stays at a limit is logged. Trimming is logged less often, because it is normal
+// for a full history.
 const (
 	logRefusalEvery = time.Minute
 	logTrimEvery    = time.Hour
 )
 
-// maxLimited bounds the counters. Beyond it, a new one replaces those that were idle for logRefusalEvery.
+// maxLimited limits the number of counters. At that limit, those that were idle for logRefusalEvery are dropped to make
+// room.
 const maxLimited = 1000
 
-// Limited is a group's resource that was refused, or else trimmed.
+// Limited identifies a group's resource that has reached a limit. Refused is true if a request was rejected, and false
+// if old records were deleted.
 type Limited struct {
 	model.UsageKey
 
 	Refused bool
 }
 
-// LimitCount says how often this replica has done that, and when it last did.
+// LimitCount says how often this replica has enforced a limit, and when it last did.
 type LimitCount struct {
 	Times    int
 	Last     time.Time
@@ -37,7 +40,7 @@ type limitCounts struct {
 	counts map[Limited]LimitCount
 }
 
-// add reports whether a log line is due.
+// add counts one hit of a limit, and reports whether it should be logged.
 func (c *limitCounts) add(now time.Time, l Limited, logEvery time.Duration) (due bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -58,7 +61,7 @@ func (c *limitCounts) add(now time.Time, l Limited, logEvery time.Duration) (due
 	return due
 }
 
-// NoteLimit counts and logs a *model.QuotaError. It ignores any other error.
+// RecordQuotaError counts and logs a *model.QuotaError. It ignores any other error.
 func (m *Monitor) RecordQuotaError(err error) {
 	refusal, is := errors.AsType[*model.QuotaError](err)
 	if is && m.limits.add(m.opts.Now(), Limited{UsageKey: refusal.UsageKey, Refused: true}, logRefusalEvery) {
@@ -67,7 +70,7 @@ func (m *Monitor) RecordQuotaError(err error) {
 	}
 }
 
-// NoteTrim counts and logs that a group has lost something to make room.
+// RecordTrim counts and logs that some of a group's old records were deleted to make room.
 func (m *Monitor) RecordTrim(a model.UsageKey) {
 	if m.limits.add(m.opts.Now(), Limited{UsageKey: a}, logTrimEvery) {
 		m.opts.Logger.Info("group trimmed at a limit", "group", a.Group, "resource", a.Resource)

@@ -7,13 +7,14 @@ import (
 	"github.com/coordsvc/coordsvc/internal/monitor/timers"
 )
 
-// A worker must not be blamed for the service's own delay. While a command has waited for LongDelay, workers may time
-// out and close their connections, so only lifelines and heartbeat timeouts count. Heartbeats may also queue up outside
-// the service: see backlog.go.
+// A worker must not be declared dead because of the service's own delay. While commands wait longer than LongDelay,
+// workers' requests may time out and close their connections, so only lifelines and heartbeat timeouts count as signs
+// of a crash. Heartbeats may also queue up outside the service: see backlog.go.
 const (
-	// LongDelay is how long a command must wait for the writer to count as behind.
+	// LongDelay is how long a command must have waited for the writer to count as overloaded.
 	LongDelay = time.Second
-	// calmAfter is how long after the last long delay an overload ends. Workers need some retries to get back.
+	// calmAfter is how long after the last long delay an overload counts as over. Workers need that time for their
+	// retries.
 	calmAfter = 15 * time.Second
 	// reportedFrom is how long the writer must be behind until operators are told. One slow commit is no overload.
 	reportedFrom = 2 * time.Second
@@ -22,13 +23,14 @@ const (
 type overload struct {
 	mu      sync.Mutex
 	notedAt time.Time
-	// behindAt is when the writer was last behind, or zero once the overload has ended.
+	// behindAt is when the writer was last overloaded, or zero once the overload has ended.
 	behindAt time.Time
-	// behindFor is the total time for which it was behind in this overload, and longest its longest delay.
+	// behindFor is the total time for which the writer has been behind in this overload, and longest is its longest
+	// delay.
 	behindFor, longest time.Duration
 }
 
-// NoteDelay takes the writer's present delay. Call it with each Tick.
+// RecordWriterDelay records how long the oldest command has waited for the writer. Call it with each Tick.
 func (m *Monitor) RecordWriterDelay(delay time.Duration) {
 	o := &m.overload
 	o.mu.Lock()
@@ -67,7 +69,7 @@ func (o *overload) reset() {
 	o.end()
 }
 
-// WasBehind reports whether the writer has recently been so slow that workers may have timed out.
+// WasOverloaded reports whether the writer has recently been so slow that workers may have timed out.
 func (m *Monitor) WasOverloaded() bool {
 	m.overload.mu.Lock()
 	defer m.overload.mu.Unlock()

@@ -31,8 +31,8 @@ func (m *Monitor) Record(v *state.State, now time.Time, name string, hb *model.H
 	return a
 }
 
-// timeProgress restarts a peer's progress timeout when its count changes or its work begins. A peer without work in
-// flight, or without a count, has no such timeout.
+// updateProgressTimer restarts a peer's progress timeout when its count changes or its work begins. A peer without work
+// in flight, or without a count, has no such timeout.
 func (m *Monitor) updateProgressTimer(name string, hb *model.Heartbeat, progressed bool) {
 	after := m.rules.StuckAfter(hb.Group)
 	switch {

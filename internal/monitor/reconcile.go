@@ -152,7 +152,8 @@ func (m *Monitor) expirePeers(d *state.Draft) {
 		for len(batch.names) > 0 && !d.Full() {
 			m.expirePeer(d, batch.names[0])
 			batch.names = batch.names[1:]
-			// A group's own placements wait for its timeouts, or they would go to dead workers. Others' need not.
+			// Placements in this group must wait for its timeouts, or they would go to dead workers. If the group has
+			// none, leave room for the placements of other groups.
 			if d.HalfFull() && d.PlacementsPending() && d.Placements.CountIn(batch.group, "") == 0 {
 				return
 			}
@@ -163,7 +164,8 @@ func (m *Monitor) expirePeers(d *state.Draft) {
 	}
 }
 
-// sortByBacklog puts the group with the most timeouts last. A crash loop's can take a minute to store.
+// sortByBacklog sorts the group with the most timeouts last, because those of a large crash loop can take a minute to
+// store.
 func sortByBacklog(batches []timeoutBatch) {
 	backlog := map[string]int{}
 	for _, b := range batches {
@@ -175,6 +177,7 @@ func sortByBacklog(batches []timeoutBatch) {
 // expirePeer applies one peer's timeout, unless a heartbeat has arrived since it expired.
 func (m *Monitor) expirePeer(d *state.Draft, name string) {
 	p := d.Peers.Get(name)
+	// This ledger entry has removed the peer, or has applied a heartbeat from it.
 	if p == nil || p.LastSeen.Equal(d.Now.UTC()) {
 		return
 	}

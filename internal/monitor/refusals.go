@@ -5,9 +5,9 @@ import (
 	"time"
 )
 
-// refusals tracks the callers that a replica could not let in. Only Tick uses excusedAt.
+// refusals tracks whether a replica has had to refuse callers. excusedAt is used only by Tick, and so needs no lock.
 type refusals struct {
-	// pending is the Cause of a refusal that is not excused yet, or 0.
+	// pending is the Cause of a refusal for which the timeouts have not been restarted yet, or 0.
 	pending   atomic.Int32
 	excusedAt time.Time
 }
@@ -15,10 +15,11 @@ type refusals struct {
 // excuseEvery limits how often refusals restart the timeouts, because that takes time in a large fleet.
 const excuseEvery = 300 * time.Millisecond
 
-// NoteRefusal records that a replica could not let a caller in.
+// CallerRefused records that a replica has had to refuse a caller.
 func (m *Monitor) CallerRefused(cause Cause) { m.refusals.pending.Store(int32(cause)) }
 
-// excuseRefused restarts all heartbeat timeouts after a refusal, because the service cannot know whose it was.
+// restartTimeoutsAfterRefusal restarts all heartbeat timeouts after a caller was refused, because the service cannot
+// know which worker that was.
 func (m *Monitor) restartTimeoutsAfterRefusal(now time.Time) {
 	r := &m.refusals
 	if now.Sub(r.excusedAt) < excuseEvery {

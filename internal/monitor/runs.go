@@ -9,7 +9,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// BadRuns counts a group's bad runs by their end.
+// BadRuns counts a group's failed runs and its crashed runs.
 type BadRuns struct{ Failed, Crashed int }
 
 type groupResults struct {
@@ -17,7 +17,7 @@ type groupResults struct {
 	steps   model.StepCounts
 }
 
-// resultCounts has the bad runs and the steps of each group, for the metrics.
+// resultCounts counts each group's failed runs, crashed runs and steps, for the metrics.
 type resultCounts struct {
 	mu      sync.Mutex
 	byGroup map[string]*groupResults

@@ -10,8 +10,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// recordWork keeps the lags that a heartbeat reports for its subscriptions, and queues the end of the stalls that they
-// disprove.
+// recordWork stores the lags that a heartbeat reports for its subscriptions, and queues the end of the stalls that have
+// made progress.
 func (m *Monitor) recordWork(v *state.State, now time.Time, hb *model.Heartbeat) {
 	within := v.Workloads.Of(hb.Group).ReportWithin
 	work := workOf(v, hb, within > 0)
@@ -39,7 +39,7 @@ func (m *Monitor) recordWork(v *state.State, now time.Time, hb *model.Heartbeat)
 	}
 }
 
-// stepLingers reports whether a stalled step is under way again in a new run, so far without a result.
+// stepIsStillStalled reports whether a stalled step is under way again in a new run, so far without a result.
 func stepIsStillStalled(v *state.State, now time.Time, x *state.Placement, s *state.Stall, w model.Work) bool {
 	if x == nil || s.Reports == 0 || w.HasPosition {
 		return false
@@ -52,8 +52,8 @@ func stepOf(v *state.State, group, sub string) *state.Step {
 	return v.StepOfRun(v.Placements.LookUp(group, sub))
 }
 
-// workOf returns the reports for the subscriptions that a heartbeat lists. If reports are expected, each has one,
-// except a step that waits for its time.
+// workOf returns the progress reports for the subscriptions that a heartbeat lists. If reports are expected, a missing
+// one is filled in as NoReport, except for a step that is waiting for its next run.
 func workOf(v *state.State, hb *model.Heartbeat, expected bool) map[string]model.Work {
 	if len(hb.Work) == 0 && !expected {
 		return nil
@@ -79,7 +79,8 @@ func (m *Monitor) findSilent(v *state.State, peer model.PeerKey, shortestLimit t
 	}
 }
 
-// markSilent records the stalls that findSilent has queued. Later heartbeats queue those again that do not fit.
+// markSilent records the stalls that findSilent has queued. Those that do not fit into the ledger entry are queued
+// again by a later heartbeat.
 func (m *Monitor) markSilent(d *state.Draft) {
 	for _, name := range m.silent.take() {
 		lag, known := m.Lags.Of(state.PeerKeyOf(name), state.LastPart(name))
@@ -118,6 +119,7 @@ func (m *Monitor) reconcileStalls(d *state.Draft) {
 				Group: lag.Group, InstanceID: lag.InstanceID, Subscription: lag.Subscription, Position: lag.Position,
 				Since: lag.AdvancedAt.UTC(),
 			}, lag.BehindSeconds)
+			// Check again later, because a pause ends the stall without removing its cause.
 			m.stalls.Start(name, m.rules.StuckAfter(lag.Group))
 		}
 		if d.Full() {

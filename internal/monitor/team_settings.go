@@ -9,7 +9,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// teamSettings has the settings of the stored workloads that have any, because each heartbeat reads them.
+// teamSettings caches the settings that teams have made in their workloads, because every heartbeat reads them.
 type teamSettings struct {
 	mu      sync.RWMutex
 	byGroup map[string]model.TeamSettings
@@ -39,7 +39,7 @@ func (t *teamSettings) load(v *state.State) {
 	}
 }
 
-// followWorkload adjusts the timeouts of a group's peers after its workload has changed.
+// applyWorkloadSettings adjusts the timeouts of a group's peers after its workload has changed.
 func (m *Monitor) applyWorkloadSettings(v *state.State, group string) {
 	settings := v.Workloads.Of(group).TeamSettings
 	if reflect.DeepEqual(settings, m.teams.get(group)) {

@@ -16,14 +16,14 @@ import (
 type typoLog struct {
 	mu     sync.Mutex
 	byPeer map[string]map[string]time.Time
-	// inGroups has that time by group and warning.
+	// inGroups has the time of the last message with each warning, by group and warning.
 	inGroups map[string]time.Time
 }
 
 const (
 	// maxTypos bounds the memory for one peer, and maxGroupTypos that for all groups.
 	maxTypos, maxGroupTypos = 8, 10_000
-	// typoMendedAfter is how long a group must go without a mistake before it is logged again.
+	// typoMendedAfter is how long a group must go without a typo before the same typo is logged again.
 	typoMendedAfter = 24 * time.Hour
 )
 
@@ -36,8 +36,8 @@ func (l *typoLog) isNew(inGroup string, now time.Time) bool {
 	return now.Sub(last) > typoMendedAfter
 }
 
-// NoteTypos remembers the warnings about an accepted message. It logs each once for the group, because
-// all its workers run the same code.
+// RecordTypos remembers the warnings about mistyped keys in an accepted message. It logs each only once for the group,
+// because all its workers run the same code.
 func (m *Monitor) RecordTypos(k model.PeerKey, typos []string) {
 	if len(typos) == 0 {
 		return
@@ -68,7 +68,7 @@ func (m *Monitor) RecordTypos(k model.PeerKey, typos []string) {
 func (m *Monitor) LogRefusal(r *model.MessageError) {
 	m.typos.mu.Lock()
 	defer m.typos.mu.Unlock()
-	// A reason may quote a value or an offset that differs in each message, so only its field tells reasons apart.
+	// A reason may quote a value or an offset that differs in each message, so compare only the field that it names.
 	field, _, _ := strings.Cut(r.Reason, " ")
 	if m.typos.isNew(state.Name(r.Group, string(r.Message), field), m.opts.Now()) {
 		m.opts.Logger.Warn("worker's message refused", "group", r.Group, "instance_id", r.InstanceID,

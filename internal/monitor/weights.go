@@ -23,19 +23,20 @@ const (
 	weighEvery = time.Minute
 	// minWeight keeps all idle subscriptions from going to one worker.
 	minWeight = state.AverageWeight / 20
-	// weightBand is the factor by which a measured weight must differ from the stored one to replace it.
+	// weightBand is the factor by which a measured weight must differ from the stored one before it replaces it.
 	weightBand = 1.25
 	// earlyBand applies until the reports cover loadWindow. The first weights are rough, and each minute improves them.
 	earlyBand = 1.1
 )
 
-// average is the mean of one subscription's loads: a plain one at first, then a moving one.
+// loadAverage is the mean of one subscription's reported loads: an arithmetic mean at first, and later a moving
+// average.
 type loadAverage struct {
 	mean    float64
 	covered time.Duration
 	// reportedAt is when the newest report arrived.
 	reportedAt time.Time
-	// weighed is true once it has been part of a weighing.
+	// weighed is true once the average has been used to compute weights.
 	weighed bool
 }
 
@@ -54,16 +55,16 @@ func (a *loadAverage) add(now, since time.Time, load float64) {
 // groupLoads has the averages of one group, by subscription.
 type groupLoads struct {
 	since time.Time
-	// version is that of the workers whose reports are in the averages.
+	// version is the version of the workers whose reports are in the averages.
 	version  string
 	averages map[string]*loadAverage
 }
 
-// scales turns reported loads into weights.
+// weightEstimator turns reported loads into weights.
 type weightEstimator struct {
 	mu     sync.Mutex
 	groups map[string]*groupLoads
-	// due is the time of the next weighing.
+	// due is when the weights are next computed.
 	due time.Time
 }
 
@@ -110,7 +111,7 @@ func (s *weightEstimator) record(v *state.State, now time.Time, hb *model.Heartb
 	}
 }
 
-// weigh queues the weights that have changed, if a weighing is due.
+// updateWeights computes the weights if that is due, and queues those that have changed.
 func (s *weightEstimator) updateWeights(d *state.Draft) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -134,15 +135,15 @@ func (s *weightEstimator) updateWeights(d *state.Draft) {
 	s.groups = kept
 }
 
-// reading is a subscription with its average.
+// loadReading is a subscription's placement together with its average load.
 type loadReading struct {
 	*loadAverage
 
 	placement *state.Placement
 }
 
-// read returns the subscriptions that have a recent average, and are not paused. It forgets those that were deleted,
-// or run without reports, and queues the removal of their weights.
+// collectReadings returns the subscriptions that have a recent average, and are not paused. It forgets those that were
+// deleted, or run without reports, and queues the removal of their weights.
 func (g *groupLoads) collectReadings(d *state.Draft, group string) (readings []loadReading) {
 	kept := make(map[string]*loadAverage, len(g.averages))
 	cutoff := d.Now.Add(-loadWindow)
@@ -177,7 +178,7 @@ func queueWeights(d *state.Draft, readings []loadReading) {
 		weight := r.placement.Weight()
 		// An idle subscription still costs something, and may get busy.
 		measured := max(r.mean/total*float64(len(readings))*state.AverageWeight, minWeight)
-		// A short average scatters more, so it must differ more before it counts.
+		// Weights from a short average are rough, so a smaller difference is enough to correct them.
 		band := weightBand
 		if r.covered < loadWindow {
 			band = earlyBand
@@ -191,8 +192,8 @@ func queueWeights(d *state.Draft, readings []loadReading) {
 	}
 }
 
-// continueStored lets new averages start from the stored weights, as after a failover or a rollout. A few minutes of
-// reports scatter more than those weights do, so the reports give only the unit.
+// seedFromStoredWeights initialises new averages from the stored weights, as after a failover or a rollout. A few
+// minutes of reports are noisier than those weights, so the reports determine only the scale.
 func seedFromStoredWeights(readings []loadReading) {
 	loads := 0.0
 	weights := 0.0

@@ -6,12 +6,12 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model"
 )
 
-// answers tracks whether a process receives the replies to its held heartbeats (long polls). Each reply has an etag,
-// and the process confirms the reply by sending that etag in its next heartbeat. If a process has never sent an etag,
-// it confirms a reply by acknowledging the revision of the reply's subscription list.
+// confirmations tracks whether a process receives the replies to its held heartbeats (long polls). Each reply has an
+// etag, and the process confirms the reply by sending that etag in its next heartbeat. If a process has never sent an
+// etag, it confirms a reply by acknowledging the revision of the reply's subscription list.
 type confirmations struct {
 	incarnation string
-	// quotes is true once the process has quoted an etag.
+	// quotes is true once the process has sent an etag.
 	quotes bool
 	// unconfirmedSince is when the service sent the oldest reply that the process has not confirmed, or zero. revision
 	// is the revision of that reply's subscription list.

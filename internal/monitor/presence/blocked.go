@@ -2,25 +2,26 @@ package presence
 
 import "time"
 
-// NoteBlocked adds a time in which heartbeats may have queued up behind others, such as in a proxy.
+// AddBlockedTime adds a time in which heartbeats may have queued up behind others, such as in a proxy.
 func (p *Presence) AddBlockedTime(length time.Duration) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.blocked += length
 }
 
-// LongestExcuse keeps a service that is always overloaded from overlooking a crash for ever.
+// MaxExtension limits how far a heartbeat timeout can be extended, so that a permanently overloaded service still
+// detects crashes.
 const MaxExtension = 3 * time.Minute
 
-// MayBeBlocked reports whether Excuse would extend a peer's timeout.
+// MayBeBlocked reports whether a peer's heartbeats may have been queued, so that its timeout can be extended.
 func (p *Presence) MayBeBlocked(name string) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.extensionFor(p.peers[name]) > 0
 }
 
-// Excuse extends a peer's expired timeout by the time for which its heartbeats may have been blocked. It returns false
-// if the timeout stands.
+// ExtendIfBlocked extends a peer's expired timeout by the time for which its heartbeats may have been queued. It
+// returns false if there is no such time.
 func (p *Presence) ExtendIfBlocked(name string) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -39,7 +40,7 @@ func (p *Presence) extensionFor(s *peerState) time.Duration {
 	if s == nil || s.overBus || s.timer.Running() {
 		return 0
 	}
-	// The queue has a list for each duration, so extensions are whole seconds.
+	// The timer queue has a list for each distinct duration, so round extensions to whole seconds.
 	owed := (p.blocked - s.blockedBefore).Round(time.Second)
 	return min(owed, s.timer.Timeout(), (MaxExtension - s.excused).Truncate(time.Second))
 }

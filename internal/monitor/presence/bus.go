@@ -5,33 +5,35 @@ import (
 	"time"
 )
 
-// busState says whether the bus delivers heartbeats. Its clock runs only while it does.
+// busState tracks whether the bus delivers heartbeats. It has a clock that runs only while the bus is connected.
 type busState struct {
 	// down is true while the bus is unavailable. Peers that send their heartbeats over it do not time out then.
 	down bool
-	// connected is the clock's reading at its latest stop or start, and upAt the timers' reading at the latest start.
+	// connected is the total connected time at the latest disconnect or reconnect. upAt is the reading of the timers'
+	// clock at the latest reconnect.
 	connected, upAt time.Duration
-	// connections are those of the last heartbeat timeout of connected time, and one before them. The oldest is first.
+	// connections has the reconnects within the last heartbeat timeout of connected time, and the one before them,
+	// oldest first.
 	connections []connection
 	// backlogUntil is a time shortly after the bus has reconnected. A heartbeat that arrives before it may have waited
 	// in the broker's queue.
 	backlogUntil time.Time
 }
 
-// connection is a moment from which this replica heard the bus's peers, or heard them again.
+// connection records a time at which this replica began to receive heartbeats from the bus.
 type connection struct {
 	at time.Time
-	// reading is that of the bus's clock.
+	// reading is the total connected time at that moment.
 	reading time.Duration
 }
 
-// grace is a period on the bus's clock. An outage interrupts it, and does not start it again.
+// grace is a grace period that is measured in connected time. Another outage pauses it, but does not restart it.
 type grace struct {
 	begun bool
 	from  time.Duration
 }
 
-// connectedTime reads the bus's clock.
+// connectedTime returns the total time for which the bus has been connected.
 func (p *Presence) connectedTime() time.Duration {
 	if p.bus.down {
 		return p.bus.connected
@@ -39,7 +41,7 @@ func (p *Presence) connectedTime() time.Duration {
 	return p.bus.connected + p.timeouts.RunningTime() - p.bus.upAt
 }
 
-// ExpectOverBus notes that a peer is heard over the bus, unless one of its heartbeats has arrived already.
+// ExpectOverBus records that a peer is expected to send its heartbeats over the bus, unless one has arrived already.
 func (p *Presence) ExpectOverBus(name string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -91,13 +93,13 @@ func (b *busState) addConnection(c connection, longest time.Duration) {
 	for len(b.connections) > 1 && c.reading-b.connections[1].reading >= longest {
 		b.connections = b.connections[1:]
 	}
-	// A connection that lasted no time says nothing more than its successor.
+	// Drop a connection that lasted no time at all, because the new one replaces it.
 	b.connections = slices.DeleteFunc(b.connections, func(old connection) bool { return old.reading == c.reading })
 	b.connections = append(b.connections, c)
 }
 
-// MayBeUnheard reports whether a peer may have sent a heartbeat since a time, while this replica did not listen to the
-// bus. It is false once the peer is heard, or has had time to be.
+// MayHaveMissedHeartbeat reports whether a peer may have sent a heartbeat after the given time, while this replica was
+// not connected to the bus. It is false once a heartbeat has arrived, or has had enough time to.
 func (p *Presence) MayHaveMissedHeartbeat(name string, timeout time.Duration, since time.Time) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -2,8 +2,8 @@ package presence
 
 import "time"
 
-// clock estimates the offset of a peer's clock. Each sample is a heartbeat's arrival minus its timestamp, so it
-// includes the transit time. The smallest of the last 16 samples is the best estimate.
+// clockEstimator estimates the offset of a peer's clock. Each sample is a heartbeat's arrival minus its timestamp, so
+// it includes the transit time. The smallest of the last 16 samples is the best estimate.
 type clockEstimator struct {
 	offsets [keptOffsets]time.Duration
 	n       uint64
@@ -78,7 +78,7 @@ func spacedAlike(a, b stampedBeat) bool {
 	return diff <= arrived/5
 }
 
-// late reports whether a heartbeat was in transit for longer than the timeout. If the peer's clock was set back, its
+// isLate reports whether a heartbeat was in transit for longer than the timeout. If the peer's clock was set back, its
 // heartbeats only seem late. After a few of them, late recognises that and returns false.
 func (k *clockEstimator) isLate(now, stamp time.Time, timeout time.Duration) bool {
 	least, known := k.smallest()

@@ -16,7 +16,7 @@ type Presence struct {
 	timeouts *timers.Queue
 	now      func() time.Time
 	bus      busState
-	// blocked is for how long, in all, heartbeats may have queued up on their way to this process.
+	// blocked is the total time for which heartbeats may have been queued on their way to this process.
 	blocked time.Duration
 }
 
@@ -44,9 +44,9 @@ func (p *Presence) Tick(now time.Time) (pause time.Duration) {
 	return p.timeouts.Tick(now)
 }
 
-// RestartAfterPause gives peers their full heartbeat timeout again, after this process was frozen. A freeze of up to
-// half a timeout does so only once between two heartbeats of a peer, or repeated freezes would hide a crash. It returns
-// true if every timeout was restarted.
+// RestartAfterPause gives peers their full heartbeat timeout again, after this process was frozen. After a freeze of up
+// to half a timeout, that happens only once between two heartbeats of a peer, because repeated freezes would otherwise
+// hide a crash. It returns true if every timeout was restarted.
 func (p *Presence) RestartAfterPause(pause time.Duration) (all bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -154,7 +154,7 @@ func (p *Presence) Expire(name string, silentSince time.Time) {
 	}
 }
 
-// SetConnected records whether a peer has a connection for held heartbeats.
+// SetConnected records whether a peer has an open connection for long polls.
 func (p *Presence) SetConnected(name string, connected bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -242,18 +242,18 @@ func (p *Presence) SenderClock(name string, timeout time.Duration) (alive bool, 
 	return s.timer.Running() && p.timeouts.Elapsed(&s.timer) <= timeout, s.senderClock()
 }
 
-// Sighting is a copy of everything that Presence knows about a peer.
+// PeerInfo is a copy of everything that Presence knows about a peer.
 type PeerInfo struct {
 	Beat
 	model.Clock
 
 	// Intervals are the times between the peer's latest heartbeats, oldest first.
 	Intervals []time.Duration
-	// Connected is true while the peer has a connection for held heartbeats.
+	// Connected is true while the peer has an open connection for long polls.
 	Connected bool
 }
 
-// Sighting returns what is known from a peer's heartbeats. It returns the zero value if none has arrived since this
+// Info returns what is known from a peer's heartbeats. It returns the zero value if none has arrived since this
 // replica became the leader.
 func (p *Presence) Info(name string) PeerInfo {
 	p.mu.Lock()

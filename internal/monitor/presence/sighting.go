@@ -8,12 +8,13 @@ import (
 	"github.com/coordsvc/coordsvc/internal/monitor/timers"
 )
 
-// sighting is the in-memory record of one peer's heartbeats.
+// peerState is the in-memory record of one peer's heartbeats.
 type peerState struct {
 	timer timers.Timer
 	// lastSeen is when the last heartbeat arrived, even if that heartbeat was out of order.
 	lastSeen time.Time
-	// blockedBefore is the part of Presence.blocked that is no reason to extend the timeout.
+	// blockedBefore is the value of Presence.blocked at the peer's last heartbeat or extension. Only the blocked time
+	// since then extends its timeout.
 	blockedBefore time.Duration
 	// excused is the sum of the timeout's extensions since the last heartbeat.
 	excused time.Duration
@@ -28,7 +29,7 @@ type peerState struct {
 	// restartedForPause is true if this timeout was restarted because the service's process had been frozen. The peer's
 	// next heartbeat clears it.
 	restartedForPause bool
-	// afterOutage begins at the end of the first outage of the bus since the last heartbeat.
+	// afterOutage is the grace period that began when the bus first came back after the peer's last heartbeat.
 	afterOutage grace
 	clock       clockEstimator
 	work        workHistory
@@ -49,9 +50,9 @@ type Beat struct {
 	IsLeader    bool
 }
 
-// arrive records the arrival of a heartbeat, whatever its content is.
+// recordArrival records the arrival of a heartbeat, whatever its content is.
 func (s *peerState) recordArrival(now time.Time, overBus bool) {
-	// A new peer's heartbeats are recorded only once they are stored, so in any order.
+	// A new peer's heartbeats are recorded only after they were stored, so they may come out of order.
 	if !now.Before(s.lastSeen) {
 		if !s.lastSeen.IsZero() {
 			s.intervals.add(now.Sub(s.lastSeen))

@@ -11,7 +11,7 @@ import (
 type Timer struct {
 	Name    string
 	timeout time.Duration
-	// extension takes the place of timeout from Queue.Extend until the next start or restart.
+	// extension replaces timeout after Queue.Extend, until the next start or restart.
 	extension time.Duration
 	// startedAt is the clock's reading at the latest start or restart.
 	startedAt time.Duration
@@ -138,7 +138,7 @@ func (q *Queue) Stop(t *Timer) {
 	}
 }
 
-// Awake reads the clock, which stands still while the process is paused.
+// RunningTime returns how long the process has been running, without the times in which it was paused.
 func (q *Queue) RunningTime() time.Duration { return q.clock.awake }
 
 // Elapsed returns the time from a timer's latest start to the last tick.
