@@ -18,7 +18,7 @@ func (b *Broadcast) Changed() <-chan struct{} {
 	return b.next
 }
 
-// Notify never blocks.
+// Notify wakes all waiting goroutines. It never blocks.
 func (b *Broadcast) Notify() {
 	b.mu.Lock()
 	defer b.mu.Unlock()

@@ -7,27 +7,29 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model"
 )
 
-// Address is how other replicas reach the leader. It is zero without a leader.
+// Address says how other replicas reach the leader. It is zero if there is no leader.
 type Address struct {
-	// URL has no path.
+	// URL is the leader's base URL, without a path.
 	URL string `json:"url,omitempty"`
 	// Secret signs forwarded requests. Only replicas can read it.
 	Secret string `json:"secret,omitempty"`
-	// Installation is "" if the leader does not know its own.
+	// Installation is the name of the leader's installation, or "" if it has none.
 	Installation string `json:"installation,omitempty"`
 }
 
-// Elector chooses the replica that leads, and gives each term a fence. All methods are safe for concurrent use.
+// Elector chooses the replica that leads, and gives each term a fence, which the store checks at every write. All
+// methods are safe for concurrent use.
 type Elector interface {
 	// Identity is this replica's stable unique name.
 	Identity() string
-	// IsLeader reads a cached value. It is never true after the trust window has ended.
+	// IsLeader reports whether this replica leads, without a network call. It becomes false as soon as the last renewal
+	// of the lease is too old to be trusted.
 	IsLeader() bool
 	// CurrentLeader is the leader's identity. It is "" if there is no leader, or if this replica does not know it.
 	CurrentLeader() string
 	// Epoch returns the newest epoch that this replica knows, or 0 before the first term.
 	Epoch() uint64
-	// Fence returns this replica's term while it leads.
+	// Fence returns the fence of this replica's term, and false if it does not lead.
 	Fence() (model.Fence, bool)
 	// Address returns the leader's address, even if this replica leads.
 	Address() Address
@@ -44,7 +46,8 @@ type Elector interface {
 // leadership only after that.
 type EpochSource func(ctx context.Context, session string) (uint64, error)
 
-// Foreign says that the leader belongs to another installation than the given one. Otherwise it returns "".
+// ForeignInstallation returns an error text if the leader belongs to another installation than the given one, and
+// otherwise "".
 func (a Address) ForeignInstallation(own string) string {
 	if own == "" || a.Installation == "" || a.Installation == own {
 		return ""
