@@ -63,7 +63,7 @@ func (rd *Reader) Plans(group string) []state.Plan {
 	return plans
 }
 
-// IgnoresAssignments reports whether a peer runs only what the service places on it.
+// IgnoresAssignments reports whether a peer ignores assignments, because it is a placed worker.
 func (rd *Reader) IgnoresAssignments(k model.PeerKey) bool {
 	return takeover.IgnoresAssignments(rd.view(), k)
 }

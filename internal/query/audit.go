@@ -16,7 +16,7 @@ type AuditQuery struct {
 	Group, By, Address string
 	// Action is exact, or a pattern such as peer.*.
 	Action string
-	// Name is that of a changed object.
+	// Name selects the records that changed an object with this name.
 	Name string
 	// Q matches a part of the token's name, the address, the action or an object's name, ignoring case.
 	Q string

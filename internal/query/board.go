@@ -11,32 +11,35 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// Board is all that a group's page shows, from one view. Its cost grows with the group's workers and subscriptions.
+// Board has everything that a group's page shows, read from one snapshot. Its cost grows with the group's workers and
+// subscriptions.
 type Board struct {
 	// Workload has the group's settings, counts and health.
 	Workload
 	Progress
 
-	// Watched is true if the service chooses no owner in the group.
+	// Watched is true if the group's workers choose their own work.
 	Watched bool
-	// Failing names up to 20 placed subscriptions that make the current rollout failing. FailedRuns has the newest bad
-	// run of the first.
+	// Failing names up to 20 placed subscriptions that make the current rollout fail. FailedRuns has the newest failed
+	// run of the first few.
 	Failing    []string
 	FailedRuns []Run
 	Rollouts   []RolloutRecord
-	// Hour has the Segments of the last hour, for as long as this replica has led.
+	// Hour has the subscription counts of the last hour, or since this replica became the leader if that is shorter.
 	Hour []state.Sample
 	// Causes are sorted by urgency.
 	Causes []Cause
-	// Seats are sorted by version and id, the New ones last. Unowned has the subscriptions that are on no worker.
+	// WorkerTiles has the workers, sorted by version and id, with those of the new version last. Unowned has the
+	// subscriptions that no worker runs.
 	WorkerTiles []WorkerTile
 	Unowned     []SubscriptionTile
 	Timeline    Timeline
-	// Steps has the first of the steps: the late ones, then those with errors, and then the rest by name.
+	// Steps has the first few subscriptions whose handler is a step: the late ones, then those with errors, and then
+	// the others by name.
 	Steps model.List[Placement]
 }
 
-// Square is a subscription in its state.
+// SubscriptionTile is one subscription on a group's page, which is drawn as a square in the colour of its state.
 type SubscriptionTile struct {
 	Name  string
 	State health.State
@@ -44,21 +47,22 @@ type SubscriptionTile struct {
 	Weight int
 }
 
-// Seat is a worker with its subscriptions.
+// WorkerTile is one worker on a group's page, with its subscriptions.
 type WorkerTile struct {
 	ID, Version string
 	Status      model.Status
 	Cordoned    bool
-	// New is true if it is of the current rollout. Overdue is true if it works after the end of its drain.
+	// New is true if the worker runs the new version of the current rollout. Overdue is true if it still works after
+	// its drain deadline.
 	New, Overdue bool
 	// Deadline is the end of its drain, or zero.
 	Deadline time.Time
 	// Capacity is 0 unless the worker has set a limit.
 	Capacity          int
 	SubscriptionTiles []SubscriptionTile
-	// Load is its load as a multiple of the workers' mean. It is 0 unless the group has weights.
+	// Load is the worker's load as a multiple of the group's mean. It is 0 unless the group has weights.
 	Load float64
-	// TooLarge names its subscriptions that by themselves outweigh the mean by a quarter.
+	// TooLarge names the worker's subscriptions that alone weigh more than 1.25 times the mean load of a worker.
 	TooLarge []string
 	// Preparing names the subscriptions that it loads while their owners still serve them.
 	Preparing []string
@@ -68,10 +72,11 @@ type WorkerTile struct {
 	FailedHere []string
 }
 
-// staleShownFor is how long a stale worker without orphans keeps its seat. A crash loop under new ids leaves many.
+// staleShownFor is how long a stale worker without orphans stays on the page. The time is short, because a crash loop
+// under new ids leaves many such workers.
 const staleShownFor = 2 * time.Minute
 
-// Board returns a group's board, or ErrNotFound. Only its Timeline depends on the period.
+// Board returns the data for a group's page, or ErrNotFound. Only its Timeline depends on the period.
 func (rd *Reader) Board(group string, period Period) (Board, error) {
 	v := rd.view()
 	now := rd.now()
@@ -91,7 +96,7 @@ func (rd *Reader) Board(group string, period Period) (Board, error) {
 		b.Failing = v.Placements.FailingIn(r)
 		b.FailedRuns = failedRuns(v, now, r, b.Failing)
 	}
-	// Reading the records takes most of the time, so one pass serves both the seats and the timeline.
+	// Reading the records takes most of the time, so one pass collects the data for both the tiles and the timeline.
 	ranked := period.withDefaults(now)
 	downtimes := make([]downtime, 0, b.Declared)
 	work := tileBuilder{byWorker: make(map[string]*WorkerTile, b.Capacity.Workers)}
@@ -123,7 +128,7 @@ func undeclaredWithoutWorker(v *state.State, group string) (squares []Subscripti
 	return squares
 }
 
-// seating sorts a group's subscriptions by the workers that they name.
+// tileBuilder distributes a group's subscriptions over the tiles of their workers.
 type tileBuilder struct {
 	byWorker map[string]*WorkerTile
 	unowned  []SubscriptionTile
@@ -221,7 +226,7 @@ func (s *WorkerTile) computeLoad(mean float64) {
 	}
 }
 
-// limitOf returns the capacity that a worker has set, or 0.
+// ownCapacityOf returns the capacity that a worker has set, or 0.
 func (rd *Reader) ownCapacityOf(p *state.Peer) int {
 	if p.Eligible() && p.Placement.Capacity < rd.rules.MaxServed() {
 		return p.Placement.Capacity
@@ -229,7 +234,8 @@ func (rd *Reader) ownCapacityOf(p *state.Peer) int {
 	return 0
 }
 
-// troubledStates has the states of the subscriptions that a worker may report without serving them well.
+// troubledStates returns the states of the subscriptions that may have a problem although a worker reports them, such
+// as a stall or a crash loop.
 func troubledStates(v *state.State, group string, now time.Time) map[string]health.State {
 	names := troubledRuns(v, group)
 	for _, streak := range v.Crashes.Loops(group).From("") {
@@ -245,7 +251,7 @@ func troubledStates(v *state.State, group string, now time.Time) map[string]heal
 	return states
 }
 
-// reportedSquares returns the subscriptions of a peer that chooses its own work.
+// reportedTiles returns the subscriptions that a watched worker reports.
 func reportedTiles(p *state.Peer, troubled map[string]health.State) []SubscriptionTile {
 	usual := health.Served
 	if p.Leaving() {

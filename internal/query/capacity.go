@@ -5,7 +5,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// Capacity is the room on a group's workers. A worker without a limit of its own has that of the service.
+// Capacity says how many subscriptions a group's workers can take. A worker without a limit of its own has the
+// service's limit.
 type Capacity struct {
 	// Workers counts the healthy workers that send can_serve and are not cordoned. Places adds up their capacities.
 	Workers, Places int
@@ -13,8 +14,9 @@ type Capacity struct {
 	Used int
 	// ServiceLimit is --max-subscriptions if that limits a worker, and 0 if each has a lower capacity of its own.
 	ServiceLimit int
-	// CanLose is how many of the largest workers can go before a subscription lacks a place. It is nil if places do not
-	// tell: without workers, or if they offer different names, or beside peers that choose their own.
+	// CanLose is how many of the largest workers the group can lose before a subscription no longer fits. It is nil if
+	// capacities alone cannot tell: without workers, if they offer different subscriptions, or if the group also has
+	// watched workers.
 	CanLose *int
 }
 

@@ -11,13 +11,14 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// CauseKey tells causes apart. Kind is equal for equal causes: see state.TextKind.
+// CauseKey identifies a reason for which subscriptions need attention. Kind is a fingerprint of the error text: see
+// state.ErrorFingerprint.
 type CauseKey struct {
 	State health.State
 	Kind  string
 }
 
-// OtherCauses is the Kind of a Cause whose subscriptions have many rare causes.
+// OtherCauses is the Kind of the Cause that collects all rare causes.
 const OtherCauses = "other"
 
 // Cause lists the subscriptions that need attention for the same reason.
@@ -25,17 +26,18 @@ type Cause struct {
 	CauseKey
 
 	Names []string
-	// First describes the first few names in numeric order.
+	// First has the details of the first few subscriptions, in numeric order.
 	First []Placement
-	// Since is the earliest of the names, and NeedsPerson is true if that holds for any.
+	// Since is when the first of the subscriptions got the problem. NeedsPerson is true if any of them has an open
+	// alarm.
 	Since       time.Time
 	NeedsPerson bool
 }
 
 const (
-	// Described is how many subscriptions of one Cause are in its First, and how many FailedRuns a Board has.
+	// MaxDescribed limits the subscriptions in Cause.First, and the runs in Board.FailedRuns.
 	MaxDescribed = 3
-	// causesShown is how many causes of one state have a Cause of their own.
+	// causesShown is how many causes are listed separately for one state. The others are merged.
 	causesShown = 8
 )
 
@@ -99,7 +101,8 @@ func (t *Cause) join(other *Cause) {
 	t.NeedsPerson = t.NeedsPerson || other.NeedsPerson
 }
 
-// sorted returns the causes by state, and then the largest first. It joins the smallest of a state with too many.
+// sorted returns the causes by state, and within a state the most common first. It merges the rarest ones if a state
+// has too many.
 func (set causeSet) sorted() (all []Cause) {
 	for _, is := range health.States() {
 		var alike []Cause

@@ -43,7 +43,8 @@ func (rd *Reader) Formers(
 	return list.page(p)
 }
 
-// FormersToUndo returns one value for each subscription of a filter. It fails if the values have several causes.
+// FormersToUndo returns the previous checkpoint value to restore for each subscription that matches a filter. It fails
+// if the values have different causes.
 func (rd *Reader) FormersToUndo(group string, f model.FormerFilter) (chosen []*state.FormerCheckpoint, _ error) {
 	v := rd.view()
 	matches, err := formerMatcher(v, rd.now(), group, f)
@@ -53,6 +54,7 @@ func (rd *Reader) FormersToUndo(group string, f model.FormerFilter) (chosen []*s
 	causes := map[model.FormerCause]bool{}
 	hasOne := map[string]bool{}
 	for former := range v.AllFormers(group) {
+		// Otherwise repeating the command would undo the undo.
 		repeats := former.Cause == model.LostByUndo && f.Cause == ""
 		if !matches(former) || repeats || former.Earlier && !f.Earlier {
 			continue
@@ -80,7 +82,8 @@ func formerMatcher(
 	}, err
 }
 
-// isOfEarlier is true for the value of a subscription that the last rollout has not reached. An undo must spare it.
+// isFromEarlierRollout reports whether a checkpoint value was kept for an earlier rollout than the last. The last
+// rollout has not reached that subscription, so an undo must leave it alone.
 func isFromEarlierRollout(f *state.FormerCheckpoint, last *state.Rollout) bool {
 	return f.Cause == model.LostByRollout && last != nil && f.Rollout != last.Number
 }

@@ -19,7 +19,7 @@ type Explanation struct {
 // Step is something that will happen.
 type Step = placement.UpcomingStep
 
-// Candidate is one worker in an Explanation: see choice.Standing.
+// Candidate is one worker in an Explanation, with the reason why it does or does not get the work.
 type Candidate struct {
 	ID, Version   string
 	Subscriptions int
@@ -30,7 +30,8 @@ type Candidate struct {
 
 const maxCandidates = 100
 
-// Explain runs the rules again for a subscription, or for the balancing of its group if k.Subscription is "".
+// Explain explains the placement of a subscription, or the balancing of its group if k.Subscription is "". It does so
+// by running the rules on a copy of the state.
 func (rd *Reader) Explain(k model.SubscriptionKey) (Explanation, error) {
 	v := rd.view()
 	if err := checkGroup(v, k.Group); err != nil {

@@ -7,8 +7,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// heardBefore returns when a healthy peer's newest heartbeat arrived. One of the last second does not count, because it
-// may be that of a restart which is not stored yet.
+// lastHeardFunc returns a function that gives the arrival time of a peer's newest heartbeat. It ignores a heartbeat
+// from the last second, which may come from a restarted process that is not stored yet.
 func (rd *Reader) lastHeardFunc(now time.Time) func(*state.Peer) time.Time {
 	return func(p *state.Peer) time.Time {
 		last := rd.monitor.Presence.LastSeen(p.Name())

@@ -12,29 +12,29 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// Minute has the worst of a group's samples in one minute. Level is health.Unknown if there was none.
+// Minute has a group's worst health and lag during one minute. Level is health.Unknown if the group was not sampled.
 type Minute struct {
 	Level health.Level
 	// BehindSeconds is the largest lag.
 	BehindSeconds float32
 }
 
-// Hour has a group's last minutes, the current one last.
+// Hour has a group's last 60 minutes, with the current one last.
 type Hour [60]Minute
 
-// history has the last hour of each group. It is only in the memory of the leader.
+// history has the last hour of each group's health. It is kept only in the leader's memory.
 type history struct {
 	mu      sync.Mutex
 	byGroup map[string][]minuteRange
-	// segments has the samples of each group that exists.
+	// segments has the samples of each group's subscription counts.
 	segments map[string][]state.Sample
-	// stale has the number of each group's stale workers at the last sample. A rise counts as crashes.
+	// stale has each group's number of stale workers at the last sample. An increase is counted as crashes.
 	stale map[string]int
-	// worst names a few groups that need a person, the worst first.
+	// worst names a few groups that have an open alarm, the worst first.
 	worst []string
 }
 
-// stretch is a series of equal minutes, so that a calm group needs little memory.
+// minuteRange is a series of equal minutes, stored once so that a stable group needs little memory.
 type minuteRange struct {
 	Minute
 
@@ -106,7 +106,8 @@ func (h *history) samplesOf(group string) []state.Sample {
 	return slices.Clone(h.segments[group])
 }
 
-// add keeps the past of a group without a sample for its hour, because it may get workers again.
+// add adds one sample for each group. A group without a sample keeps its history for an hour, because it may get
+// workers again.
 func (h *history) add(now int64, samples map[string]Minute, worst []string) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -126,7 +127,8 @@ func (h *history) add(now int64, samples map[string]Minute, worst []string) {
 	}
 }
 
-// withSample keeps the current minute in a stretch of its own, because it may still get worse.
+// withSample adds a sample to a group's history. The current minute is not merged with earlier ones yet, because it may
+// still get worse.
 func withSample(past []minuteRange, now int64, m Minute) []minuteRange {
 	n := len(past)
 	if n > 0 && past[n-1].last >= now {

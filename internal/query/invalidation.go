@@ -21,7 +21,7 @@ type Invalidation struct {
 // feedEvery is the shortest interval between two notices to a live page.
 const feedEvery = 100 * time.Millisecond
 
-// progress is a snapshot of the counters that show whether anything has changed.
+// changeCounters is a snapshot of the counters that show whether anything has changed.
 type changeCounters struct {
 	// revision is the sum of the counters, so it grows with every change while this process runs.
 	revision   uint64
@@ -85,7 +85,7 @@ func (rd *Reader) readChangeCounters() (*state.State, changeCounters) {
 	return v, now
 }
 
-// changed returns the scopes that differ between two snapshots of progress.
+// changedScopes returns the kinds of records that have changed between two snapshots of the counters.
 func changedScopes(v *state.State, known, now *changeCounters) (scopes []string) {
 	alarms := max(v.Stalls.Changed(), v.PeerAlarms.Changed(), v.CheckpointAlarms.Changed(), v.BusOutages.Changed(),
 		v.Crashes.Changed(), v.Rollouts.Changed(), v.WatchedRollouts.Changed(), v.RolloutLogs.Changed(),

@@ -44,7 +44,7 @@ func (rd *Reader) LabelCounts(group, label string, limit int) (counts []LabelCou
 	return counts, 0
 }
 
-// countClass adds n peers that have the same class as p to a count.
+// countClass adds n peers with the same status and flags as p to a count.
 func countClass(to *LabelCount, p *state.Peer, n int) {
 	to.Total += n
 	to.Peers[shownStatus(p)] += n

@@ -20,7 +20,7 @@ func describeLag(v *state.State, lag *presence.Lag) Lag {
 	return Lag{*lag, v.Stalls.OnPeer(lag.Group, lag.InstanceID, lag.Subscription) != nil}
 }
 
-// Lags returns the lags of a group ("" for all), the furthest behind first. most limits their number.
+// Lags returns up to limit lags of a group, the furthest behind first. An empty group selects all groups.
 func (rd *Reader) Lags(group string, limit int) (lags []Lag) {
 	v := rd.view()
 	for _, lag := range rd.monitor.Lags.Furthest(group, limit) {
@@ -38,8 +38,8 @@ func (rd *Reader) Lag(peer model.PeerKey, subscription string) *Lag {
 	return new(describeLag(rd.view(), &lag))
 }
 
-// DeclaredLags returns the largest lag of each declared or offered subscription of a team, up to a number. If there
-// are more, the largest groups keep only their highest lags.
+// DeclaredLags returns the largest lag of each of a team's declared or offered subscriptions. If there are more than
+// limit, the largest groups keep only their highest lags.
 func (rd *Reader) DeclaredLags(team model.Team, limit int) (lags []Lag) {
 	v := rd.view()
 	groups := slices.DeleteFunc(slices.Collect(groupNames(v)), func(group string) bool { return !team.Has(group) })

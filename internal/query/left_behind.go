@@ -9,21 +9,21 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// LeftBehind has the orphans of one worker that no worker runs now.
+// LeftBehind has the subscriptions that one departed worker has left, and that no worker runs now.
 type LeftBehind struct {
-	// First is the first of them in numeric order.
+	// First is the first of these orphans in numeric order.
 	First Orphan
 	Names []string
-	// Claimed counts those with an active claim.
+	// Claimed counts the orphans with an active claim.
 	Claimed int
-	// Placed is true if the service chooses the next owner of the first.
+	// Placed is true if the service chooses the next owner of the first orphan.
 	Placed bool
-	// AlarmAt is when they raise an alarm, unless a worker takes them.
+	// AlarmAt is when the orphans raise an alarm, unless a worker takes them over.
 	AlarmAt time.Time
 }
 
-// LeftBehind folds the orphans of a group ("" for all) by the workers that have left them, and returns those with the
-// earliest alarms. For all groups, it leaves out the orphans whose work the service places.
+// LeftBehind groups the orphans by the workers that have left them, and returns the workers whose alarms are due first.
+// An empty group selects all groups, but then leaves out placed work.
 func (rd *Reader) LeftBehind(group string, workers int) (list []LeftBehind) {
 	v := rd.view()
 	stopped := func(o state.OrphanRef) bool { return o.State != model.OrphanResolved && !o.Covered() }
@@ -56,7 +56,7 @@ func (rd *Reader) LeftBehind(group string, workers int) (list []LeftBehind) {
 
 func (rd *Reader) leftBehindBy(v *state.State, p *state.Peer) (left LeftBehind) {
 	for o := range p.Episode.Open() {
-		// Of the workers that have shared a subscription, one stands for all.
+		// If several workers have shared a subscription, list it for only one of them.
 		if !p.RefTo(o).Covered() && v.LacksWorker(p.Group, o.Subscription) &&
 			v.Peers.OrphanOwner(p.Group, o.Subscription) == p {
 			left.Names = append(left.Names, o.Subscription)

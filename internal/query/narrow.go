@@ -9,7 +9,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// Source has the reads of a Reader that can be narrowed to a team.
+// Source has the read methods of a Reader that can be restricted to a team's groups.
 type Source interface {
 	Peer(key model.PeerKey) (Peer, error)
 	Peers(q PeerQuery) (model.List[Peer], error)
@@ -54,7 +54,7 @@ type Source interface {
 	Invalidations(ctx context.Context, deliver func(Invalidation) error) error
 }
 
-// Narrow returns the reads of a team, for the pages and the API alike.
+// RestrictTo returns a Source that shows only a team's groups. Both the dashboard and the API use it.
 func RestrictTo(all Source, groups model.Team) Source {
 	if !groups.Restricted() {
 		return all
@@ -62,14 +62,15 @@ func RestrictTo(all Source, groups model.Team) Source {
 	return teamSource{all, groups}
 }
 
-// team is the Source of a token that is bound to groups. For it, no other group exists. It embeds nothing, so a new
-// read does not compile until it is restricted here.
+// teamSource is the Source for a token that is restricted to some groups, and acts as if no other group existed. It
+// does not embed Source, so that a new method fails to compile until it is restricted here.
 type teamSource struct {
 	all    Source
 	groups model.Team
 }
 
-// own replaces another group by one without records. No group stands for the team's first.
+// visibleGroup returns the group if the team may see it, and otherwise a name that has no records. An empty group
+// stands for the team's first one.
 func (t teamSource) visibleGroup(group string) string {
 	group = cmp.Or(group, t.groups.Names()[0])
 	if !t.groups.Has(group) {
@@ -78,7 +79,7 @@ func (t teamSource) visibleGroup(group string) string {
 	return group
 }
 
-// list narrows a query that can join the lists of several groups.
+// restrictList returns the group and the team for a query that can span several groups.
 func (t teamSource) restrictList(group string) (string, model.Team) {
 	if group == "" {
 		return "", t.groups
@@ -96,7 +97,8 @@ func (t teamSource) subscription(k model.SubscriptionKey) model.SubscriptionKey 
 	return k
 }
 
-// ifOwn hides a record that was found by its id. An unknown id has no group, so both get the same answer.
+// hideForeign returns ErrNotFound for a record of another team. An unknown id gets the same response, so the two cannot
+// be told apart.
 func hideForeign[R any](t teamSource, group string, record R, err error) (R, error) {
 	if !t.groups.Has(group) {
 		return *new(R), model.ErrNotFound
@@ -118,7 +120,7 @@ func (t teamSource) StreamFilter(q EventQuery) EventQuery {
 	return q
 }
 
-// Usages are for the page of the system, which no team gets.
+// Usages returns nothing, because only the system page shows usages, and a team cannot open it.
 func (teamSource) Usages(model.Team, int) []Usage { return nil }
 
 func (t teamSource) Peers(q PeerQuery) (model.List[Peer], error) {
@@ -230,7 +232,7 @@ func (t teamSource) MoveTargets(k model.SubscriptionKey, limit int) []string {
 	return t.all.MoveTargets(t.subscription(k), limit)
 }
 
-// Invalidations do not say what kind of record has changed, because it may be another group's.
+// Invalidations hides which kind of record has changed, because the change may be in another team's group.
 func (t teamSource) Invalidations(ctx context.Context, deliver func(Invalidation) error) error {
 	return t.all.Invalidations(ctx, func(i Invalidation) error {
 		if len(i.Scopes) > 0 {

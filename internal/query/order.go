@@ -10,7 +10,7 @@ import (
 // PeerOrder is how a list of peers is ordered.
 type PeerOrder string
 
-// The orders of peers. The default order is by group and instance id, which also breaks ties in the others.
+// These are the sort orders for peers. The default is by group and instance id, which also breaks ties in the others.
 const (
 	// OrderUrgency lists departed peers with open orphans first (oldest first), and then draining peers (earliest
 	// deadline first). Stuck, stale, healthy and terminated peers follow.
@@ -19,11 +19,11 @@ const (
 	OrderLastSeen PeerOrder = "last_seen"
 	// OrderLoad begins with the highest load factor.
 	OrderLoad PeerOrder = "load"
-	// OrderLabel is by the value of one label, then by urgency; peers without it come last.
+	// OrderLabel sorts by the value of one label, and then by urgency. Peers without the label come last.
 	OrderLabel PeerOrder = "label"
 )
 
-// sorted reads all matching peers, and sorts them in the query's order.
+// sortPeers reads all matching peers, and sorts them in the query's order.
 func (rd *Reader) sortPeers(v *state.State, q *PeerQuery, peers state.List[*state.Peer]) state.List[*state.Peer] {
 	candidates := peers.From("")
 	if 2*peers.Len > v.Peers.Len() { // for most of the table, a scan is faster than a lookup for each index key

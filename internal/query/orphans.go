@@ -41,7 +41,7 @@ type Orphan struct {
 	StoppedAt time.Time
 	// EndUncertain and Overdue describe the former owner while it may still work: see Peer.
 	EndUncertain, Overdue bool
-	// Status is that of the subscription. It is zero once the orphan is resolved.
+	// Status is the status of the orphan's subscription. It is zero once the orphan is resolved.
 	Status health.Status
 	// DismissReason is the text that the operator gave when dismissing the orphan.
 	DismissReason string
@@ -89,7 +89,7 @@ func VersionOf(list model.List[Orphan]) string {
 // maxNamed limits how many peers are listed for one subscription.
 const maxNamed = 20
 
-// named returns the instance ids of the first maxNamed peers of a list, and the length of the whole list.
+// firstIDs returns the instance ids of the first maxNamed peers of a list, and the length of the whole list.
 func firstIDs(peers state.List[*state.Peer]) (ids []string, n int) {
 	for _, p := range peers.From("") {
 		ids = append(ids, p.ID)
@@ -199,7 +199,7 @@ func (rd *Reader) orphanListing(v *state.State, q OrphanQuery) listing[state.Orp
 	return list
 }
 
-// orphansOfChoosers is mostUrgentOrphans without the groups in which the service places everything.
+// watchedOrphans is like mostUrgentOrphans, but skips the groups that have only placed workers.
 func watchedOrphans(v *state.State, only string, keep func(state.OrphanRef) bool) state.List[state.OrphanRef] {
 	var lists []state.List[state.OrphanRef]
 	for group := range groupsOf(v, only) {

@@ -28,7 +28,7 @@ type Owner struct {
 	Subscriptions       []string
 }
 
-// Encoded calls encode only once for all requests.
+// Encoded returns the encoded response. It calls encode only once, and shares the result among all requests.
 func (o *Owners) Encoded(encode func(*Owners) []byte) []byte {
 	o.encoding.Do(func() { o.encoded = encode(o) })
 	return o.encoded
@@ -38,8 +38,8 @@ func (o *Owners) Encoded(encode func(*Owners) []byte) []byte {
 type ownerMaps struct {
 	mu      sync.Mutex
 	byGroup map[string]*ownerMap
-	// none is the answer for every group without subscriptions, so that unknown names take no memory. It gets a new
-	// version when a group has lost its last subscription.
+	// none is the shared result for every group without subscriptions, so that requests for unknown groups use no
+	// memory. It gets a new version when a group loses its last subscription.
 	none *Owners
 }
 
@@ -69,7 +69,7 @@ func (m *ownerMaps) reset() {
 	m.none = nil
 }
 
-// of returns a group's cache. If the group has no subscriptions, it returns the answer instead.
+// cacheFor returns a group's cache. If the group has no subscriptions, it returns the empty result instead.
 func (m *ownerMaps) cacheFor(view func() *state.State, group string) (*ownerMap, *Owners) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -90,7 +90,8 @@ func (m *ownerMaps) cacheFor(view func() *state.State, group string) (*ownerMap,
 	return m.byGroup[group], nil
 }
 
-// ownersNow reads a group's owners at most every minWakeInterval. late is how long a newer version must wait.
+// cachedOwners returns a group's owners, and rebuilds them at most once in minWakeInterval. If they are outdated, late
+// is the time until the next rebuild.
 func (rd *Reader) cachedOwners(group string) (o *Owners, late time.Duration) {
 	cache, none := rd.owners.cacheFor(rd.view, group)
 	if cache == nil {

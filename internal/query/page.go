@@ -12,7 +12,7 @@ import (
 // cursor. The total then counts only the matches that were found.
 const MaxExamined = 20_000
 
-// sampled bounds the lists that are read for an estimate, so that it stays cheap during a mass failure.
+// maxSampled limits how many records are read for an estimate, so that it stays cheap during a mass failure.
 const maxSampled = 1000
 
 // listing describes how to cut one page out of a sorted list of records.

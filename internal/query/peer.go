@@ -103,7 +103,7 @@ type Cordon struct {
 	Remaining int
 }
 
-// DescribeCordon returns nil for a peer that is not cordoned.
+// DescribeCordon returns a worker's cordon, or nil if it is not cordoned.
 func DescribeCordon(v *state.State, p *state.Peer) *Cordon {
 	if p.Cordon == nil {
 		return nil
@@ -176,7 +176,7 @@ func (rd *Reader) Peer(k model.PeerKey) (Peer, error) {
 	return Peer{}, model.NotFound("peer", k.Group+"/"+k.InstanceID)
 }
 
-// Pinned names the subscriptions that a worker owns by an operator's move.
+// Pinned names the subscriptions that an operator has moved to a worker, and that balancing therefore leaves there.
 func (rd *Reader) Pinned(k model.PeerKey) (names []string) {
 	for _, x := range rd.view().Placements.OwnedBy(k.Group, k.InstanceID) {
 		if x.PinnedTo == k.InstanceID {

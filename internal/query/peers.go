@@ -163,7 +163,7 @@ func (q *PeerQuery) Matches(r *state.Peer) bool {
 	return true
 }
 
-// isFoundBy reports whether a search text matches a peer's labels, group or subscriptions.
+// matchesSearch reports whether a search text matches a peer's labels, group or subscriptions.
 func matchesSearch(p *state.Peer, text string) bool {
 	key, wanted, isPair := cutLabel(text)
 	for label, value := range p.Labels {

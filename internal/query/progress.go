@@ -11,23 +11,23 @@ import (
 )
 
 const (
-	// rolloutShownFor keeps an ended rollout in its place, so that an operator sees the end and no row jumps.
+	// rolloutShownFor is how long an ended rollout stays on the page, so that an operator sees how it ended.
 	rolloutShownFor = 10 * time.Minute
-	// versionsNamed bounds the versions of a group in which each worker has its own.
+	// versionsNamed limits the versions that are listed for a group, in case each worker has its own.
 	versionsNamed = 7
 )
 
-// Progress says where a group's subscriptions stand.
+// Progress summarises the states of a group's subscriptions, and its rollout.
 type Progress struct {
 	Segments state.Segments
-	// Versions has the first values of the label among the workers that may still work.
+	// Versions has the first few version labels of the workers that may still be working.
 	Versions []string
-	// Rollout is the current one unless that is parked, or one that has just ended, or nil. Only a Board has
-	// its open gaps.
+	// Rollout is the current rollout, or one that has just ended, or nil. A rollout that has been on hold for an hour
+	// is left out. Its open gaps are filled in only in a Board.
 	Rollout *RolloutRecord
-	// MovedAt is when the Segments of a current rollout last changed.
+	// MovedAt is when the subscription counts of the current rollout last changed.
 	MovedAt time.Time
-	// Rest is a rough estimate of how long the rollout will still take, or 0 without a basis for one.
+	// Remaining is a rough estimate of how much longer the rollout will take, or 0 if it cannot be estimated.
 	Remaining time.Duration
 }
 
@@ -39,10 +39,11 @@ func (p Progress) Current() *RolloutRecord {
 	return p.Rollout
 }
 
-// Outlook is that of the current rollout, or NoOutlook.
+// Outlook returns the outlook of the rollout, or NoOutlook if there is none.
 func (p Progress) Outlook() model.Outlook { return cmp.Or(p.Rollout, &RolloutRecord{}).Outlook }
 
-// Progress reads only counters, except in a rollout without versions. For "", it has the Segments of all groups.
+// Progress returns a group's progress. It is cheap, because it reads only counters, except in a rollout without version
+// labels. For the group "", it returns only the counts of all groups.
 func (rd *Reader) Progress(group string) Progress { return progressOf(rd.view(), group, rd.now()) }
 
 func progressOf(v *state.State, group string, now time.Time) Progress {
@@ -66,7 +67,7 @@ func progressOf(v *state.State, group string, now time.Time) Progress {
 	return p
 }
 
-// activeRollout returns a group's current rollout, unless that is parked.
+// activeRollout returns a group's current rollout, unless that has been on hold for so long that it is no longer shown.
 func activeRollout(v *state.State, group string, now time.Time) *state.Rollout {
 	r := v.CurrentRollout(group)
 	if r != nil && v.WatchedRollouts.Contains(r) && peers.JudgeRollout(v, r, now).Parked {
@@ -86,7 +87,8 @@ func shownRollout(v *state.State, group string, now time.Time) *state.Rollout {
 	return cmp.Or(activeRollout(v, group, now), ended)
 }
 
-// estimateRest assumes that the rest moves as fast as the part that is done. The first workers say too little.
+// estimateRemaining extrapolates a rollout's remaining time from the part that is done. It returns 0 early in the
+// rollout, when there is too little data.
 func estimateRemaining(elapsed time.Duration, done float64) time.Duration {
 	if done < 0.15 || elapsed < 10*time.Second {
 		return 0

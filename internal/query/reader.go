@@ -47,7 +47,7 @@ type Reader struct {
 	copying sync.Mutex
 }
 
-// New returns a Reader. Its waiting reads return early only if Wake is called for each stored ledger entry.
+// New returns a Reader. The caller must call Wake for each stored ledger entry, or long polls will not return early.
 func New(o Options) *Reader {
 	return &Reader{view: o.View, now: o.Now, rules: o.Rules, monitor: o.Monitor, replica: o.Replica}
 }

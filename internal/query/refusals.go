@@ -9,7 +9,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// refusalsOf returns the refusals of a worker's heartbeats and of its shutdown notification.
+// refusalsOf returns the records of a worker's rejected heartbeat and rejected shutdown notification.
 func refusalsOf(v *state.State, k model.PeerKey) (all []*state.RefusedMessage) {
 	for _, message := range []model.MessageKind{model.MessageHeartbeat, model.MessageShutdown} {
 		if r := v.Refusals.Of(k, message); r != nil {
@@ -19,7 +19,8 @@ func refusalsOf(v *state.State, k model.PeerKey) (all []*state.RefusedMessage) {
 	return all
 }
 
-// UnlistedRefusals returns the first refusals of workers that no list of peers shows.
+// UnlistedRefusals returns the first few rejected messages from workers that have no record, and so appear in no list
+// of peers.
 func (rd *Reader) UnlistedRefusals(team model.Team, group string) []*state.RefusedMessage {
 	const most = 20
 	v := rd.view()
@@ -30,8 +31,8 @@ func (rd *Reader) UnlistedRefusals(team model.Team, group string) []*state.Refus
 	return slices.DeleteFunc(mergeTeamLists(v, team, group, v.Refusals.Unlisted).First(most), hasJoined)
 }
 
-// withUnheard adds sentences to an explanation about the messages that a group's workers have sent in vain. It
-// prefers those of the worker that has left the subscription.
+// withLostMessages appends sentences to an explanation about workers' messages that were rejected, or that cannot
+// arrive over the bus. It prefers those of the worker that has left the subscription.
 func withLostMessages(summary string, v *state.State, k model.SubscriptionKey) string {
 	group := k.Group
 	former := cmp.Or(leftBy(v, k), &state.Peer{}).Key()

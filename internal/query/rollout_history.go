@@ -22,7 +22,7 @@ type RolloutRecord struct {
 	Log state.RolloutLog
 	// Watched is true if the workers choose their own work.
 	Watched bool
-	// FailedRuns has a few of those that made a placed rollout fail. Only Reader.Rollouts sets it.
+	// FailedRuns has a few of the runs that made a placed rollout fail. Only Reader.Rollouts sets it.
 	FailedRuns []Run
 }
 
@@ -48,6 +48,7 @@ func (rd *Reader) rolloutRecords(v *state.State, group string, now time.Time) (r
 	for _, t := range []*state.Rollouts{&v.Rollouts, &v.WatchedRollouts} {
 		for r := range t.Of(group) {
 			record := rolloutRecordOf(v, r, now)
+			// The gaps of a watched rollout are stored only when it ends, so compute them now.
 			if record.Watched && r.End == "" {
 				record.Log.Gaps = rd.gaps.get(v, r, now)
 				record.LongestGap = state.LongestGap(record.Log.Gaps)
@@ -66,14 +67,14 @@ func rolloutRecordOf(v *state.State, r *state.Rollout, now time.Time) RolloutRec
 	} else {
 		record.Judgement = judgePlaced(v, r, &record.Log, now)
 	}
-	// The log may begin with orphans that the rollout has not taken over.
+	// Drop the samples from before the rollout's start, which may show unrelated orphans.
 	for samples := &record.Log.Samples; len(*samples) > 1 && !(*samples)[1].Time().After(r.Start()); {
 		*samples = (*samples)[1:]
 	}
 	return record
 }
 
-// judgePlaced describes a rollout of placed work. Package placement has made the decisions.
+// judgePlaced returns the verdict on a rollout of placed work. It only reports what package placement has decided.
 func judgePlaced(v *state.State, r *state.Rollout, log *state.RolloutLog, now time.Time) model.Judgement {
 	if r.End != "" {
 		return peers.JudgeEnded(r)
@@ -103,7 +104,7 @@ func judgePlaced(v *state.State, r *state.Rollout, log *state.RolloutLog, now ti
 	return is(model.VerdictProgressing, model.OutlookWell, "is going well")
 }
 
-// lastChange returns when a rollout's Segments last changed.
+// lastChange returns when a rollout's subscription counts last changed.
 func lastChange(r *state.Rollout, log *state.RolloutLog) time.Time {
 	if n := len(log.Samples); n > 0 {
 		return log.Samples[n-1].Time()
@@ -111,7 +112,8 @@ func lastChange(r *state.Rollout, log *state.RolloutLog) time.Time {
 	return r.BeganAt
 }
 
-// gapCache spares an open page of a large group from reading the group's whole history each second.
+// gapCache caches the downtime gaps of large groups, so that an open page does not read the group's whole history every
+// second.
 type gapCache struct {
 	mu      sync.Mutex
 	byGroup map[string]cachedGaps

@@ -21,9 +21,9 @@ type signal struct {
 	through Position
 }
 
-// wakeup is the next firing of one slot, for which requests can wait.
+// wakeup is the next notification of one slot, which requests can wait for.
 type wakeup struct {
-	// fired is nil while no request waits.
+	// fired is closed by the notification. It is nil while no request is waiting.
 	fired chan struct{}
 	pace  *rate.Limiter
 	// quiet is the journal's position just before these requests were woken. They may skip all events up to it.
@@ -98,7 +98,7 @@ func (s *signal) advance(through Position) {
 	s.through = through
 }
 
-// quietThrough returns the position up to which no event concerned the request that waits for w.
+// quietThrough returns the position in the journal up to which no event was relevant to the request that waits for w.
 func (s *signal) quietThrough(w wakeup) Position {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -9,7 +9,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// stepsShown limits the steps of a Board.
+// stepsShown limits how many step subscriptions a Board lists.
 const stepsShown = 20
 
 func (rd *Reader) steps(v *state.State, group string, now time.Time) (list model.List[Placement]) {

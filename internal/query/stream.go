@@ -23,12 +23,12 @@ func eventsAfter(v *state.State, after Position) iter.Seq2[Position, *state.Even
 	}
 }
 
-// entry decodes a stored event for readers.
+// decodedEntry decodes a stored event for readers.
 func decodedEntry(at Position, e *state.Event) JournalEntry {
 	return JournalEntry{Position: at, Raw: e.JSON, Event: e.Decode()}
 }
 
-// undecoded is like entry, but sets only the fields that filters need. That avoids parsing JSON, which every
+// undecodedEntry is like entry, but sets only the fields that filters need. That avoids parsing JSON, which every
 // open stream would repeat.
 func undecodedEntry(at Position, e *state.Event) JournalEntry {
 	return JournalEntry{Position: at, Raw: e.JSON, Event: model.Event{
@@ -92,7 +92,7 @@ func (rd *Reader) After(
 	}
 }
 
-// namedGroups returns nil if the query can match groups that it does not name.
+// namedGroups returns the only groups that the query can match, or nil if it can also match others.
 func (q *EventQuery) namedGroups() []string {
 	switch {
 	case q.Group != "":
@@ -103,8 +103,9 @@ func (q *EventQuery) namedGroups() []string {
 	return q.Team.Groups
 }
 
-// AcrossGap is for a position at which After returns ErrGap. It yields the events that are left after it, up to the
-// first from which none is missing. If the position is not of this journal, it begins with the oldest event.
+// AcrossGap resumes a stream at a position for which After has returned ErrGap. It yields the surviving events after
+// that position, up to the point from which the journal is complete. If the position is from another journal, it begins
+// with the oldest event.
 func (rd *Reader) AcrossGap(pos Position) iter.Seq[JournalEntry] {
 	v := rd.view()
 	if !v.TrimmedSince(pos.Revision) {

@@ -28,17 +28,17 @@ const MaxGroups = 200
 // GroupSummary has the counts of one group's peers, orphans and subscriptions.
 type GroupSummary struct {
 	Group string
-	// Health is zero in the sum of all groups.
+	// Health is the group's health. It is zero in the total of all groups.
 	Health health.Group
 	// UsesClaims is true if peers choose their own subscriptions, so that their orphans need a claim.
 	UsesClaims bool
-	// HadClaims is true if a claim or an assignment of the group is on record.
+	// HadClaims is true if the store has a claim or an assignment of the group.
 	HadClaims bool
-	// Replaced counts the stale peers whose work has moved on.
+	// Replaced counts the stale peers whose subscriptions have all been taken over.
 	Replaced int
-	// WorkerPrefix begins the ids of all of its peers.
+	// WorkerPrefix is the prefix that the ids of all of the group's workers share.
 	WorkerPrefix string
-	// RollsOut is true during a rollout. ShowsRollout stays true for a while after it.
+	// RollsOut is true during a rollout. ShowsRollout also stays true for a while after its end.
 	RollsOut, ShowsRollout bool
 
 	Peers map[model.Status]int
@@ -58,12 +58,12 @@ type GroupSummary struct {
 	Stalled        int
 	// PlacesUsed counts the subscriptions that have an owner. PlacesOffered is the capacity of the healthy workers.
 	PlacesUsed, PlacesOffered int
-	// CanLose is as in Capacity.
+	// CanLose is how many workers the group can lose: see Capacity.CanLose.
 	CanLose *int
-	// InCrashLoops counts the subscriptions whose workers have chosen them, and keep crashing. It is 1 if workers
-	// keep crashing without any subscription in common.
+	// InCrashLoops counts the subscriptions whose watched workers keep crashing. It is 1 if workers keep crashing
+	// without having a subscription in common.
 	InCrashLoops int
-	// BadRuns and Steps are those that this replica has recorded.
+	// BadRuns and Steps count the failed runs and the steps that this replica has recorded.
 	BadRuns monitor.BadRuns
 	Steps   model.StepCounts
 }
@@ -79,9 +79,9 @@ type Summary struct {
 	TotalGroups, TotalPeers int
 	Leader                  Leader
 	Parts                   []model.PartHealth
-	// ServiceAlarms are those about coordsvc itself.
+	// ServiceAlarms are the open alarms about coordsvc itself.
 	ServiceAlarms []health.Problem
-	// ReachesNobody is true while every webhook for people that covers all groups is broken.
+	// ReachesNobody is true while every chat or pager for all groups is broken.
 	ReachesNobody bool
 	// Replicas are the registered replicas, including this one. It is empty if the store allows only one.
 	Replicas []model.ReplicaView
@@ -118,12 +118,12 @@ func (rd *Reader) Groups(q GroupQuery) (model.List[GroupSummary], error) {
 	return list.page(q.Page)
 }
 
-// troubledGroups is how many of the worst groups Glance includes beyond MaxGroups, and also how many in mass
-// staleness or in a rollout.
+// troubledGroups limits how many groups BoundedSummary adds beyond MaxGroups in each category: with an alarm, in mass
+// staleness, and in a rollout.
 const troubledGroups = 20
 
-// Glance is like Summary, but lists a bounded number of groups: the first MaxGroups, the given one, and some with
-// problems.
+// BoundedSummary is like Summary, but lists a bounded number of groups: the first MaxGroups, the given one, and some
+// with problems.
 func (rd *Reader) BoundedSummary(group string) Summary {
 	v := rd.view()
 	groups := slices.Concat(take(groupNames(v), MaxGroups+1), []string{group},
@@ -136,8 +136,8 @@ func (rd *Reader) BoundedSummary(group string) Summary {
 	return rd.summary(v, model.Team{}, slices.Compact(groups))
 }
 
-// SummaryOf is a Summary for a team. If that is bound, it has no replicas and no reasons, because those name addresses.
-// Its GroupSummary then has only the sums of peers, orphans and claims.
+// SummaryOf returns a Summary for a team. If the team is restricted to some groups, it omits the replicas and the
+// health reasons, which contain addresses. Its total then has only the sums of peers, orphans and claims.
 func (rd *Reader) SummaryOf(team model.Team) Summary {
 	if !team.Restricted() {
 		return rd.Summary()

@@ -7,7 +7,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// A query without a group is about all groups of its Team. The caller checks that a given group is the team's.
+// A query without a group covers all groups of its Team. If it names a group, the caller must check that the team may
+// see it.
 
 // selectedGroups returns the groups whose lists a query must join. "" stands for all, as in the indexes.
 func selectedGroups(v *state.State, team model.Team, group string) []string {

@@ -25,7 +25,7 @@ type Track struct {
 	Subscription string
 	// Spans are sorted by time, and lie within the timeline.
 	Spans []Span
-	// Down adds up the gaps, and a stall that lasts.
+	// Down is the total length of the gaps, and of a current stall.
 	Down time.Duration
 }
 
@@ -40,7 +40,7 @@ const (
 	SpanStalled SpanKind = "stalled"
 )
 
-// Span is one period of a Track. Run is the run that lasted for it, or else the one before it.
+// Span is one period of a Track. Run is the run during that period, or else the one before it.
 type Span struct {
 	Kind     SpanKind
 	From, To time.Time
@@ -48,13 +48,14 @@ type Span struct {
 }
 
 const (
-	// lookBack is the longest time that a timeline covers, unless its period has a beginning.
+	// lookBack is the longest time that a timeline covers, unless the reader has chosen a start.
 	lookBack = 24 * time.Hour
 	// tracksShown is how many subscriptions a group's timeline has.
 	tracksShown = 8
-	// rankedRuns is how many of a group's newest runs count in the choice of those subscriptions.
+	// rankedRuns is how many of a group's newest runs are read to choose the subscriptions of its timeline.
 	rankedRuns = 20_000
-	// axisSteps is the resolution of a timeline. Its end moves in such steps, so that a page changes less often.
+	// axisSteps is the number of steps on a timeline's axis. Its end advances only by whole steps, so that the page
+	// changes less often.
 	axisSteps = 300
 )
 
@@ -68,7 +69,7 @@ func (rd *Reader) Timeline(k model.SubscriptionKey, period Period) Timeline {
 	return drawTimeline(v, []*state.Placement{x}, period, rd.now())
 }
 
-// bounded fills in the ends that a period lacks.
+// withDefaults fills in a missing start or end of the period.
 func (p Period) withDefaults(now time.Time) Period {
 	end := model.Earlier(cmp.Or(p.To, now), now)
 	return Period{cmp.Or(p.From, end.Add(-lookBack)), end}
@@ -82,14 +83,16 @@ func (p Period) overlap(from, to time.Time) time.Duration {
 // downtime estimates for how long a subscription was down. It reads the runs from the newest to the oldest.
 type downtime struct {
 	placement *state.Placement
-	// name saves a read of the placement, which is seldom in the processor's cache.
+	// name is a copy of the subscription's name. It avoids reading the placement, which would usually miss the CPU
+	// cache.
 	name  string
 	total time.Duration
-	// resumed is when the run began that was read last.
+	// resumed is the start of the run that was read last.
 	resumed time.Time
 }
 
 func (d *downtime) add(run *state.Run, in Period) {
+	// It never started, or it is a corrected copy of a run that was already counted.
 	if run.ReadyAt.IsZero() || !run.ReadyAt.Before(d.resumed) {
 		return
 	}
@@ -99,7 +102,7 @@ func (d *downtime) add(run *state.Run, in Period) {
 	d.resumed = run.ReadyAt
 }
 
-// downtimeOf returns what a subscription's record alone says.
+// downtimeOf returns the downtime that can be seen from a subscription's placement alone, without its history.
 func downtimeOf(v *state.State, x *state.Placement, in Period, now time.Time) downtime {
 	d := downtime{placement: x, name: x.Subscription, resumed: now}
 	switch {
@@ -116,8 +119,8 @@ func downtimeOf(v *state.State, x *state.Placement, in Period, now time.Time) do
 	return d
 }
 
-// longestDown chooses the subscriptions for a group's timeline. One pass over the newest history is much faster than a
-// lookup for each subscription.
+// longestDown returns the subscriptions with the most downtime, for a group's timeline. It reads the newest history in
+// one pass, which is much faster than a lookup for each subscription.
 func longestDown(v *state.State, group string, all []downtime, in Period) (chosen []*state.Placement) {
 	addHistory(v, group, all, in)
 	longer := func(a, b *downtime) int {
@@ -256,8 +259,8 @@ func pausesOf(x *state.Placement, now time.Time) []state.Period {
 	return append(slices.Clone(x.PastPauses), state.Period{From: x.Pause.Since, To: now})
 }
 
-// splitAtPauses divides the time between two runs into pauses and gaps. If no known pause falls into it, the end of the
-// earlier run has decided its kind.
+// splitAtPauses divides the time between two runs into pauses and gaps. If no known pause falls into that time, it
+// keeps its kind.
 func splitAtPauses(idle Span, pauses []state.Period) (parts []Span) {
 	rest := idle
 	for _, p := range pauses {
@@ -277,7 +280,7 @@ func splitAtPauses(idle Span, pauses []state.Period) (parts []Span) {
 	return parts
 }
 
-// afterUnreadyRun continues or begins a gap with a run that has not started.
+// afterUnreadyRun extends or begins a gap for a run that never finished starting.
 func afterUnreadyRun(idle Span, run *state.Run, endIdle func(time.Time)) Span {
 	if idle.Kind != SpanGap || idle.From.IsZero() {
 		endIdle(run.GrantedAt)

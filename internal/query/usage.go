@@ -8,17 +8,18 @@ import (
 	"github.com/coordsvc/coordsvc/internal/monitor"
 )
 
-// Usage is a group's part of a resource that all groups share.
+// Usage is how much one group uses of a resource that all groups share.
 type Usage struct {
 	model.UsageKey
 
-	// Total is that of all groups. Quota is 0 for none.
+	// Amount is the group's usage, Total is that of all groups, and Quota is the group's limit, or 0 for none.
 	Amount, Total, Quota int
-	// RefusedAt is when this replica last refused the group more, or zero.
+	// RefusedAt is when this replica last rejected a request of the group at this limit, or zero.
 	RefusedAt time.Time
 }
 
-// Usages returns so many of the team's largest groups for each resource, and its groups that were refused.
+// Usages returns, for each resource, up to limit of the team's largest groups, and all of its groups that have hit a
+// limit.
 func (rd *Reader) Usages(team model.Team, limit int) (usages []Usage) {
 	v := rd.view()
 	limited := rd.monitor.LimitCounts()
@@ -40,10 +41,10 @@ func (rd *Reader) Usages(team model.Team, limit int) (usages []Usage) {
 	return usages
 }
 
-// LimitCounts has how often each group's resource was refused or trimmed.
+// LimitCounts counts how often each group has hit the limit of each resource.
 type LimitCounts = map[monitor.Limited]monitor.LimitCount
 
-// LimitCounts returns those of a team's groups at this replica.
+// LimitCounts returns how often a team's groups have hit their limits on this replica.
 func (rd *Reader) LimitCounts(team model.Team) LimitCounts {
 	counts := rd.monitor.LimitCounts()
 	maps.DeleteFunc(counts, func(l monitor.Limited, _ monitor.LimitCount) bool { return !team.Has(l.Group) })

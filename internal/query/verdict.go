@@ -10,9 +10,9 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// RolloutReport judges the newest version of a group's workers.
+// RolloutReport has the verdict on one version of a group's workers, and the figures behind it.
 type RolloutReport struct {
-	// Judgement has only a Verdict for placed work.
+	// For placed work, only the Verdict of the Judgement is set.
 	model.Judgement
 
 	Now time.Time
@@ -20,7 +20,7 @@ type RolloutReport struct {
 	Versions []VersionReport
 	// LongestGap is the longest time for which a subscription did not run since that version began, open gaps included.
 	LongestGap time.Duration
-	// Uncertain is as in the record of the rollout.
+	// Uncertain is true if heartbeats could not arrive for a part of the rollout, so that its times may be wrong.
 	Uncertain bool
 	Counts    Counts
 	// Steps counts the unpaused subscriptions that are steps, and Stepped those whose last success was on that version.
@@ -29,9 +29,9 @@ type RolloutReport struct {
 	WaitingFor string
 	// Watched is true if the workers choose their own work.
 	Watched bool
-	// OldWorkers counts those of other versions that have work, could get some, or have yet to end their shutdown.
+	// OldWorkers counts the workers of other versions that have work, could get some, or are still shutting down.
 	OldWorkers int
-	// Number is that of the newest rollout of the judged version, or 0.
+	// Number identifies the newest rollout of the judged version, or is 0.
 	Number uint64
 }
 
@@ -54,6 +54,7 @@ func (rd *Reader) JudgeRollout(group, version string) (RolloutReport, error) {
 	for _, r := range []*state.Rollout{v.Rollouts.Newest(group), v.WatchedRollouts.Newest(group)} {
 		if r != nil && r.Version == report.judged().Name {
 			report.Number = max(report.Number, r.Number)
+			// Use the rollout's record too, because its first workers may have been replaced since.
 			report.LongestGap = max(report.LongestGap, r.LongestGap)
 			report.Uncertain = r.Uncertain
 		}
@@ -75,7 +76,8 @@ func (r *RolloutReport) countStep(x *state.Placement, step *state.Step) {
 	}
 }
 
-// badRunsByVersion reads the whole history once, which is much faster than a lookup for each subscription.
+// badRunsByVersion counts a group's failed and crashed runs since a time, by version. It reads the whole history once,
+// which is much faster than a lookup for each subscription.
 func badRunsByVersion(v *state.State, group string, since time.Time) map[string]int {
 	counts := map[string]int{}
 	pardoned := map[model.Grant]bool{}
@@ -96,7 +98,7 @@ func badRunsByVersion(v *state.State, group string, since time.Time) map[string]
 	return counts
 }
 
-// judge returns a report without the figures from the history of runs, which take most of the time.
+// baseReport returns a report without the figures from the run history, which take most of the time to compute.
 func (rd *Reader) baseReport(v *state.State, group, version string, now time.Time) RolloutReport {
 	report := RolloutReport{
 		Versions: versionReports(v, group, version, now), Counts: countsOf(v.Tally(group)),
@@ -122,7 +124,7 @@ func (rd *Reader) baseReport(v *state.State, group, version string, now time.Tim
 	return report
 }
 
-// judged returns the last version, or an empty one.
+// judged returns the version that the verdict is about, or an empty one if there is none.
 func (r *RolloutReport) judged() *VersionReport {
 	if len(r.Versions) == 0 {
 		return &VersionReport{}
@@ -148,7 +150,7 @@ func (r *RolloutReport) hasReplacedAll(v *state.State, group string) bool {
 	return r.OldWorkers == 0
 }
 
-// isSettled reports whether each subscription works, or is excused.
+// isSettled reports whether every subscription either works on the judged version, or need not.
 func isSettled(v *state.State, group string, judged *VersionReport, now time.Time) bool {
 	newest := cmp.Or(v.Rollouts.Newest(group), &state.Rollout{})
 	for _, x := range v.Placements.All(group) {

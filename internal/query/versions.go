@@ -16,19 +16,19 @@ type VersionReport struct {
 	// Workers counts those that may still work.
 	Workers                int
 	Subscriptions, Stalled int
-	// BadRuns counts those of the last hour.
+	// BadRuns counts the version's failed and crashed runs in the last hour.
 	BadRuns int
 	// Failing names up to 20 subscriptions that fail on the version. It is empty unless the version is failing.
 	Failing []string
 	// Began is when the oldest of its workers started, and LastStart when the newest did.
 	Began, LastStart time.Time
-	// open is true if one of its workers can get work.
+	// open is true if any of the version's workers can get work.
 	open bool
-	// active counts its workers that have work or can get some. Of watched ones, it also counts those that are leaving.
+	// active counts the workers that have work or can get some. It also counts watched workers that are shutting down.
 	active int
-	// crashedAt is the last heartbeat of its stale workers.
+	// crashedAt is the time of the last heartbeat from any of the version's stale workers.
 	crashedAt time.Time
-	// ended has its workers that have shut down.
+	// ended has the version's workers that have shut down.
 	ended []*state.Peer
 }
 
@@ -68,6 +68,7 @@ func versionReports(v *state.State, group, judged string, now time.Time) []Versi
 			return 2
 		case r.open:
 			return 1
+		// The version has crashed, and has not been rolled back yet.
 		case !r.crashedAt.IsZero() && !r.crashedAt.Before(lastStart):
 			return 1
 		}
@@ -85,7 +86,7 @@ func versionReports(v *state.State, group, judged string, now time.Time) []Versi
 	return reports
 }
 
-// tallyVersions leaves out the workers that choose their own work, if the service places the group's.
+// tallyVersions groups a group's workers by version. In a group with placed work, it leaves out the watched workers.
 func tallyVersions(v *state.State, group string, watched bool, now time.Time) map[string]*VersionReport {
 	byName := map[string]*VersionReport{}
 	for _, p := range v.Peers.All(group) {
@@ -137,8 +138,9 @@ func (r *VersionReport) addStart(p *state.Peer) {
 	r.LastStart = model.Later(r.LastStart, p.ProcessStart())
 }
 
-// reachBack moves Began through the ended workers whose lifetimes overlap. Otherwise a version would look new once its
-// oldest worker is replaced. A group with placed work has the record of its rollout instead.
+// extendBeganByEnded moves Began back to the start of ended workers whose lifetimes overlap with the current ones.
+// Otherwise a version would look new once its oldest worker is replaced. A group with placed work uses its rollout's
+// record instead.
 func (r *VersionReport) extendBeganByEnded() {
 	slices.SortFunc(r.ended, func(a, b *state.Peer) int { return b.Since.Compare(a.Since) })
 	for _, p := range r.ended {

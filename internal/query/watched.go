@@ -10,10 +10,10 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// The service only watches the work that peers choose themselves. Unless a workload declares such a subscription, it
-// has a row, but no record of its own.
+// A watched worker's subscription has no stored record of its own, unless a workload declares it. The functions in this
+// file derive its state from the workers' records.
 
-// isWatched reports whether the service chooses no owner in a group.
+// isWatched reports whether a group's workers choose their own work, so that the service only watches it.
 func isWatched(v *state.State, group string) bool {
 	switch {
 	case v.Workloads.Of(group).WatchOnly:
@@ -21,7 +21,7 @@ func isWatched(v *state.State, group string) bool {
 	case !v.UsesClaims(group), v.Peers.Workers(group) > 0, v.Rollouts.Current(group) != nil:
 		return false
 	}
-	// A sidecar without work does not change the kind of a group whose placed workers are all down.
+	// A sidecar without work must not make a group count as watched while its placed workers are all down.
 	return v.Fleets.Get(group) == nil ||
 		slices.ContainsFunc(
 			healthyIn(v, group).First(maxSampled),
@@ -33,7 +33,7 @@ func healthyIn(v *state.State, group string) state.List[*state.Peer] {
 	return v.Peers.Select(group, "", "", func(p *state.Peer) bool { return p.Status == model.StatusHealthy })
 }
 
-// isUndeclared reports whether a subscription without a record runs, or needs an owner.
+// isUndeclared reports whether a subscription has no placement, but is running or needs an owner.
 func isUndeclared(v *state.State, k model.SubscriptionKey) bool {
 	return v.Placements.Get(state.Name(k.Group, k.Subscription)) == nil && v.Row(k.Group, k.Subscription) != state.NoRow
 }
@@ -55,7 +55,8 @@ func checkGroup(v *state.State, group string) error {
 	return nil
 }
 
-// AnyWorkload is Workload for a group of either kind.
+// AnyWorkload is like Workload, but also works for a watched group without a declaration, and counts undeclared
+// subscriptions too.
 func (rd *Reader) AnyWorkload(group string) (Workload, error) {
 	v := rd.view()
 	if err := checkGroup(v, group); err != nil {
@@ -66,7 +67,7 @@ func (rd *Reader) AnyWorkload(group string) (Workload, error) {
 	return w, nil
 }
 
-// AnyPlacement is Placement together with Runs, for a subscription of either kind.
+// AnyPlacement returns a subscription and its runs, whether it is placed or watched.
 func (rd *Reader) AnyPlacement(k model.SubscriptionKey) (Placement, []Run, error) {
 	v := rd.view()
 	if _, err := rd.Placement(k); err != nil && !isUndeclared(v, k) {
@@ -75,7 +76,7 @@ func (rd *Reader) AnyPlacement(k model.SubscriptionKey) (Placement, []Run, error
 	return rd.describeAny(v, rd.now(), k), rd.Runs(k), nil
 }
 
-// AnyPlacements is Placements, followed by the undeclared subscriptions that peers have chosen.
+// AnyPlacements is like Placements, and also lists the undeclared subscriptions of watched workers, at the end.
 func (rd *Reader) AnyPlacements(group string, p model.Page) (model.List[Placement], error) {
 	v := rd.view()
 	if err := checkGroup(v, group); err != nil {
@@ -91,7 +92,7 @@ func (rd *Reader) AnyPlacements(group string, p model.Page) (model.List[Placemen
 	return list.page(p)
 }
 
-// describeAny is DescribePlacement for a subscription that may have no record.
+// describeAny is like DescribePlacement, for a subscription that may have no stored placement.
 func (rd *Reader) describeAny(v *state.State, now time.Time, k model.SubscriptionKey) Placement {
 	if x := v.Placements.Get(state.Name(k.Group, k.Subscription)); x != nil {
 		return rd.DescribePlacement(v, x)

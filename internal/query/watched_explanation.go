@@ -11,7 +11,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// choosesNoOwner reports whether a subscription, or its group if it has no name, is left to the peers.
+// isLeftToWorkers reports whether the workers choose who runs a subscription. If k has no subscription, it answers for
+// the whole group.
 func isLeftToWorkers(v *state.State, k model.SubscriptionKey) bool {
 	if x := v.Placements.Get(state.Name(k.Group, k.Subscription)); x != nil {
 		return isWatched(v, k.Group) && !isPlaced(v, x) && x.Pause == nil
@@ -20,7 +21,8 @@ func isLeftToWorkers(v *state.State, k model.SubscriptionKey) bool {
 		isWatched(v, k.Group) && (k.Subscription == "" || v.Peers.OrphanOwner(k.Group, k.Subscription) != nil)
 }
 
-// explainWatched says what the service sees. It has made no decision that it could explain.
+// explainWatched describes the state of watched work. The service makes no placement decision there that it could
+// explain.
 func explainWatched(d *state.Draft, k model.SubscriptionKey) Explanation {
 	v := &d.State
 	healthy := healthyIn(v, k.Group)
@@ -63,7 +65,7 @@ func watchedSummary(v *state.State, k model.SubscriptionKey, status *health.Stat
 	return fmt.Sprintf("It is without a worker, because %s no longer reports it.", former.ID)
 }
 
-// crashSummary returns a sentence that begins with a space, or "".
+// crashSummary returns a sentence about a subscription's recent crashes with a leading space, or "" if there are none.
 func crashSummary(v *state.State, k model.SubscriptionKey) string {
 	streak := v.Crashes.Of(k.Group, k.Subscription)
 	if !streak.IsOpen() {

@@ -6,11 +6,11 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// keptParts is how many parts of a name stay, such as a ReplicaSet's hash and a pod's suffix. Without that minimum,
-// the prefix would change with each rollout.
+// keptParts is how many hyphen-separated parts at the end of a worker's id are never treated as a prefix, such as a
+// ReplicaSet's hash and a pod's suffix. Otherwise the prefix would change with each rollout.
 const keptParts = 2
 
-// workerPrefix returns the parts, each with its hyphen, that begin the ids of all of a group's workers.
+// workerPrefix returns the hyphen-separated prefix that the ids of all of a group's workers share.
 func workerPrefix(v *state.State, group string) string {
 	all := v.Peers.Select(group, "", "", func(*state.Peer) bool { return true })
 	for _, first := range all.First(1) {

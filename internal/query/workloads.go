@@ -28,8 +28,8 @@ type Workload struct {
 // Settings returns the workload as its team has declared it, or the defaults.
 func (w *Workload) Settings() *model.Workload { return &w.Workload.Workload }
 
-// Counts is a tally in the API's released terms. Served includes the stalled subscriptions. Missing includes Unserved,
-// whose alarm has been raised.
+// Counts counts subscriptions in the categories of the API. Served includes the stalled subscriptions. Missing includes
+// Unserved, whose alarm has been raised.
 type Counts struct{ Declared, Served, Missing, Unserved, Paused int }
 
 func countsOf(t state.Tally) Counts {
@@ -57,12 +57,12 @@ type Placement struct {
 	// owner.
 	ServedBy []string
 	Lag      *Lag
-	// Member is nil unless the subscription is one.
+	// Member is nil unless the subscription was added as a member.
 	Member *state.Member
-	// Checkpoint may be nil.
+	// Checkpoint is nil if the subscription has none.
 	Checkpoint *state.Checkpoint
 	Formers    []*state.FormerCheckpoint
-	// Step is nil unless the handler is one. Late is 0 while it is on time.
+	// Step is nil unless the handler is a step. Late is how far the step is behind its schedule, or 0.
 	Step *state.Step
 	Late time.Duration
 }
@@ -94,13 +94,14 @@ func (rd *Reader) DescribePlacement(v *state.State, x *state.Placement) Placemen
 	p.Step = v.StepOf(x, rd.now())
 	p.Late = health.Lateness(v, rd.now(), x)
 	rd.addPeers(v, &p)
+	// The worker only counts signs of progress, and reports no real lag.
 	if p.Step != nil && p.Lag != nil && !p.Lag.HasPosition {
 		p.Lag = nil
 	}
 	return p
 }
 
-// addPeers sets what the peers tell of a subscription.
+// addPeers fills in which workers report a subscription, its lag, and which worker has left it.
 func (rd *Reader) addPeers(v *state.State, p *Placement) {
 	p.ServedBy, _ = firstIDs(v.Peers.Serving(p.Group, p.Subscription))
 	for _, id := range append([]string{p.Owner.ID}, p.ServedBy...) {
@@ -134,7 +135,8 @@ func (rd *Reader) Names(group string) (names []string, _ error) {
 	return names, nil
 }
 
-// Expand returns the names for which checked patterns stand. It returns ErrNotFound if the group lacks one of them.
+// Expand expands validated names and ranges into subscription names. It returns ErrNotFound if the group lacks one of
+// them.
 func (rd *Reader) Expand(group string, patterns []string) ([]string, error) {
 	v := rd.view()
 	names := ranges.Expand(patterns)
@@ -164,7 +166,8 @@ type Run struct {
 }
 
 func withLogs(v *state.State, now time.Time, run *state.Run) Run {
-	// A crash may be noticed late. An open run's end is a round time, so that a page changes seldom.
+	// Extend the log's range by a minute, because a crash may be noticed late. For a current run, round the end to an
+	// hour, so that the page seldom changes.
 	end := cmp.Or(run.EndedAt, now.Truncate(time.Hour).Add(time.Hour)).Add(time.Minute)
 	w := v.Workloads.Of(run.Group)
 	return Run{*run, w.LogsOf(&model.LoggedRun{
