@@ -39,14 +39,14 @@ func (r *Rules) Reconcile(d *state.Draft) {
 	r.Peers().ShortenEndlessDrains(d)
 	r.Peers().ExpireDrains(d)
 	for _, step := range []func(*state.Draft){
-		// The consequences of changes.
+		// First, apply the consequences of recent changes.
 		r.reconcilePeers,
 		r.Peers().ReconcileOrphans,
 		takeover.ReconcileClaims,
 		r.Takeover().ExpireClaims,
 		r.Placement().Place,
 		placement.ForgetRuns,
-		// Deadlines.
+		// Then handle the deadlines that have passed.
 		peers.OpenDrops,
 		takeover.ExpireAssignments,
 		peers.ExpireDirectives,
@@ -61,7 +61,7 @@ func (r *Rules) Reconcile(d *state.Draft) {
 		peers.EndFlapping,
 		r.Takeover().AssignPlanned,
 		logRollouts,
-		// Retention.
+		// Finally, delete old records.
 		r.Peers().ForgetDeparted,
 		takeover.ForgetEnded,
 		peers.ForgetEpisodes,

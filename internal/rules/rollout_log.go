@@ -6,10 +6,11 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// A sample is taken soon after a change, but it waits for a ledger entry that is written anyway.
+// A rollout's chart gets a sample every sampleEvery. To save writes, the samples are stored with the next ledger entry
+// that is written anyway, or else after storeAloneEvery.
 const sampleEvery, storeAloneEvery = 250 * time.Millisecond, 5 * time.Second
 
-// logRollouts samples the current rollouts, and stores what the other rules have added to their logs.
+// logRollouts adds a chart sample to the log of each current rollout, and stores the logs that have changed.
 func logRollouts(d *state.Draft) {
 	if d.Now.Sub(d.SampledAt).Abs() >= sampleEvery {
 		d.SampledAt = d.Now

@@ -9,7 +9,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/rules/takeover"
 )
 
-// Rules has the service's settings, and gives them to each subject.
+// Rules bundles the service's settings, and passes them to the rules of each subpackage.
 type Rules struct {
 	model.Config
 

@@ -13,16 +13,18 @@ import (
 )
 
 const (
-	// auditedBytes is how much of its objects' fields one record keeps. Further objects have only their names.
+	// auditedBytes limits the size of the field values in one audit record. Objects beyond the limit are recorded by
+	// name only.
 	auditedBytes = 32 << 10
-	// auditedItems is the longest list that a change shows whole.
+	// auditedItems is the longest list that an audit record shows in full. For a longer list, it shows only the
+	// differences.
 	auditedItems = 50
 	// maxAuditBytes bounds the audit's memory, whatever its number of records.
 	maxAuditBytes = 32 << 20
 )
 
-// Record applies a command. If it has an author, Audited adds what it changed to the audit. It refuses a change
-// outside the author's groups. It observes the command's writes, so a new command needs no code of its own for either.
+// Record runs a command, and adds its changes to the audit log if it has an author. It rejects a change outside the
+// author's groups. Both work by observing the command's writes, so a new command needs no extra code for either.
 func Record(d *state.Draft, by *model.Author, command func() error) error {
 	if by == nil {
 		return command()
@@ -60,7 +62,7 @@ type revision struct {
 	before, after fields
 }
 
-// revisions are in the order of the command's first writes.
+// revisions collects the objects that a command changes, in the order in which it first writes them.
 type revisions struct {
 	webhooks *state.Webhooks
 	all      []*revision
@@ -81,7 +83,7 @@ func (rs *revisions) add(old, written any) {
 	rs.byKey[key].after = after
 }
 
-// changes also returns the group of the changed objects. No command changes two groups.
+// changes returns the command's changes, and the group that they belong to. No command changes two groups.
 func (rs *revisions) changes() (group string, changes []model.Change) {
 	room := auditedBytes
 	for _, r := range rs.all {
@@ -99,7 +101,7 @@ func (rs *revisions) changes() (group string, changes []model.Change) {
 	return group, changes
 }
 
-// change keeps only the fields that differ.
+// change returns the fields that differ between the object's two versions.
 func (r *revision) change() model.Change {
 	c := model.Change{Kind: r.kind, Name: r.name}
 	before := fields{}

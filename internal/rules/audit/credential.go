@@ -29,7 +29,8 @@ type CredentialChange struct {
 	by      model.Author
 }
 
-// CredentialChanges lists what differs. file has the entries by a key that does not change. replica has read them.
+// CredentialChanges compares the token file with its stored copy. file has the file's entries by a stable key, and
+// replica names the replica that has read them.
 func CredentialChanges(s *state.State, file map[string]TokenFileEntry, replica string) (changes []CredentialChange) {
 	author := func(action string) model.Author {
 		return model.Author{Address: replica, Via: model.ViaFile, Action: action}
@@ -69,7 +70,7 @@ func RecordCredentials(d *state.Draft, changes []CredentialChange) (stored int) 
 	return stored
 }
 
-// storable returns a credential as the store returns it, so that an unchanged one compares equal.
+// storable normalises a credential to the form that the store returns, so that an unchanged one compares equal.
 func storable(c state.Credential) *state.Credential {
 	c.Groups = abridged(c.Groups)
 	c.GroupPatterns = abridged(c.GroupPatterns)
@@ -78,7 +79,8 @@ func storable(c state.Credential) *state.Credential {
 	return &c
 }
 
-// maxListBytes is how much of a list a record keeps. The file has no limit, but a ledger entry has.
+// maxListBytes limits the size of a list in a credential's record. The token file has no size limit, but a ledger entry
+// has.
 const maxListBytes = 12 << 10
 
 // abridged sorts a list. If the list is too long, it returns only its length and a digest.

@@ -16,7 +16,7 @@ type objectKey struct{ kind, group, name string }
 // fields are what the audit shows of an object. A command that changes none of them is not audited.
 type fields map[string]any
 
-// hidden is a secret. The audit compares its value, so that it notices a change, and stores only shown.
+// redacted is a secret field. The audit compares the real value to detect a change, but stores only the text in shown.
 type redacted struct{ value, shown string }
 
 // MarshalJSON implements json.Marshaler.
@@ -29,7 +29,7 @@ func redact(secret string) any {
 	return redacted{secret, "[redacted]"}
 }
 
-// describe returns no fields for a nil record, and for the service's own bookkeeping.
+// describe returns the key and the audited fields of a record. It returns no fields for nil, and for internal records.
 func describe(record any) (objectKey, fields) {
 	if reflect.ValueOf(record).IsNil() {
 		return objectKey{}, nil
@@ -177,7 +177,7 @@ func webhookFields(w *state.Webhook) fields {
 	return f
 }
 
-// origin leaves out even the path, because the audit goes into the log.
+// origin returns only the scheme and the host of a URL. The path may be a secret, and audit records are also logged.
 func origin(address string) string {
 	u, err := url.Parse(address)
 	if err != nil {

@@ -7,12 +7,13 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// recentAttempts is how many of its newest bad runs a subscription holds against their workers. If it held all of them,
-// a worker that joins in an outage would get everything.
+// recentAttempts is how many of a subscription's newest failed runs make it avoid the workers that they ran on. If all
+// of them counted, a worker that joins during an outage would get every subscription.
 const recentAttempts = 3
 
-// doubtsForRetry counts two doubts of equal rank. In an outage each worker has one, so the load decides. They add up,
-// because in a new group every worker has just started.
+// retryPenalty returns 0, 1 or 2: one point if the worker has just started, and one if it has had recent failures. In
+// an outage, every worker has the second point, so the load decides. The points add up, because in a new group every
+// worker has the first.
 func retryPenalty(c *Choice, p *state.Peer) (doubts int) {
 	settled, recovered := c.settleTimes(p)
 	// A worker that has only just started may be in a crash loop of its own.

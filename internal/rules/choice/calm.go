@@ -9,17 +9,20 @@ import (
 )
 
 const (
-	// CalmAfter is how long a worker without setbacks waits for work from balancing. Each setback doubles it.
+	// SettleTime is how long a worker must have run before rebalancing gives it work. Each failed move to it doubles
+	// that time.
 	SettleTime    = 30 * time.Second
 	maxSettleTime = 10 * time.Minute
-	// An elective move is a setback if its run ends badly within experimentFor. The count lapses after setbacksFor.
+	// A rebalancing move counts as a setback for its target if the run fails or crashes within experimentFor. A
+	// worker's count of setbacks is reset after setbacksFor.
 	experimentFor = 10 * time.Minute
 	setbacksFor   = time.Hour
-	// BetweenSteps is the longest time between the joins and drains of one rollout.
+	// MaxRolloutPause is the longest expected time between two joins or drains of the same rollout.
 	MaxRolloutPause = 2 * time.Minute
 )
 
-// BalanceWait returns why a whole group is not balanced now, or "". until is zero if only a change ends the wait.
+// BalanceWait returns why rebalancing is suspended for a whole group, or "" if it is not. until is when that ends, or
+// zero if it ends only with another change.
 func BalanceWait(s *state.State, now time.Time, group string) (words string, until time.Time) {
 	f := s.Fleets.Get(group)
 	if f == nil {
@@ -37,7 +40,8 @@ func BalanceWait(s *state.State, now time.Time, group string) (words string, unt
 	return "", time.Time{}
 }
 
-// SetbackAfter returns a worker's new Setback after the bad run of an elective move, or nil if it stays the same.
+// SetbackAfter returns a worker's new Setback after a run that rebalancing had moved there has failed. It returns nil
+// if the Setback stays the same.
 func SetbackAfter(s *state.State, now time.Time, p *state.Peer, run *state.Run) *state.Setback {
 	// Several runs that end in one crash are one setback.
 	sameRound := p.Setback != nil && !p.Setback.At.Before(run.GrantedAt)
@@ -49,8 +53,8 @@ func SetbackAfter(s *state.State, now time.Time, p *state.Peer, run *state.Run) 
 	return &state.Setback{Count: min(count+1, state.MaxSetbacks), At: run.EndedAt}
 }
 
-// setbacks includes those of the workers that were lost before this process started. It may be one of them, under a
-// new id.
+// setbacks returns how many rebalancing moves to a worker have failed recently. It includes the failures of workers
+// that were lost before this process started, because it may be one of them under a new id.
 func (c *Choice) setbacks(p *state.Peer) (count int) {
 	// A machine that was bad long ago gets work like any other.
 	if p.Setback != nil && c.now.Sub(p.Setback.At) < setbacksFor {
@@ -65,10 +69,10 @@ func (c *Choice) setbacks(p *state.Peer) (count int) {
 	return count
 }
 
-// CalmAt returns the time from which balancing may give work to a worker, if nothing happens until then.
+// SettledAt returns the time from which balancing may give work to a worker, if nothing happens until then.
 func (c *Choice) SettledAt(p *state.Peer) time.Time { return model.Later(c.settleTimes(p)) }
 
-// calmTimes returns when a worker has waited long enough after its start, and after its last setback.
+// settleTimes returns when a worker has waited long enough after its start, and after its last setback.
 func (c *Choice) settleTimes(p *state.Peer) (settled, recovered time.Time) {
 	wait := failures.Backoff(SettleTime, c.setbacks(p), maxSettleTime)
 	started := model.Later(model.Later(p.StartedAt, p.Since), p.UncordonedAt)
@@ -78,7 +82,7 @@ func (c *Choice) settleTimes(p *state.Peer) (settled, recovered time.Time) {
 	return started.Add(wait), recovered
 }
 
-// worksAt returns when a worker's oldest run has lasted long enough to show that the worker can work.
+// provenWorkingAt returns when a worker's oldest run has lasted long enough to show that the worker can work.
 func (c *Choice) provenWorkingAt(p *state.Peer) (at time.Time, found bool) {
 	since, found := c.Placements.ServingSince(p.Group, p.ID)
 	return since.Add(failures.MinHealthyRun), found

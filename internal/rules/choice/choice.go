@@ -9,7 +9,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// Purpose is why the rules look for a worker.
+// Purpose is the reason for which the rules are choosing a worker. It determines which objections apply.
 type Purpose uint16
 
 // The purposes.
@@ -24,46 +24,48 @@ const (
 	ToBalance
 	// ToMakeRoom is for a move that frees a place for another subscription.
 	ToMakeRoom
-	// ToTry is for a marked subscription that tries the new version again.
+	// ToTry is for a subscription that has failed on a rollout's new version, and tries that version again.
 	ToTry
-	// ToRetry asks for a worker that ends the wait after a bad run early.
+	// ToRetry asks for a worker on which a failed subscription can be retried at once, without waiting for its backoff.
 	ToRetry
-	// ToSwap asks for a worker that could make room. For a marked subscription, that is one of an old version.
+	// ToSwap asks for a full worker that could make room. For a subscription that has failed on the new version, that
+	// must be a worker of an old version.
 	ToSwap
 
 	always = ^Purpose(0)
-	// placing has the purposes for which a subscription must leave its place, or has none.
+	// placing has the purposes for which the subscription needs a new worker.
 	placing = ToRun | ToMove
-	// elective has the purposes for which a subscription runs, and may stay.
+	// elective has the purposes for which the subscription is running, and could also stay where it is.
 	elective = ToBalance | ToMakeRoom
 )
 
-// Choice compares workers for one purpose.
+// Choice ranks a group's workers for one subscription and one purpose.
 type Choice struct {
 	*state.State
 
 	now     time.Time
 	group   string
 	purpose Purpose
-	// x is nil in a choice for the whole group.
+	// x is the subscription's placement. It is nil if the choice is about the whole group.
 	x *state.Placement
 	// Reason says why Best has chosen its worker.
 	Reason state.Reason
-	// roomOn is a worker that counts as having room.
+	// roomOn is a worker that is treated as if it had free capacity.
 	roomOn *state.Peer
-	// Again is the earliest time at which an objection lapses that has forbidden a worker, or zero.
+	// RecheckAt is the earliest time at which a worker that was ruled out may become eligible, or zero.
 	RecheckAt time.Time
-	// Judged, if set, counts the workers that the choice looks at.
+	// Comparisons, if not nil, is incremented for each worker that the choice evaluates.
 	Comparisons *int
 
-	// The other fields are read once, for all workers.
+	// The remaining fields are computed once, and used for all workers.
 	fleet        *state.Fleet
 	rollout      rollout
 	attempts     []failures.BadRun
 	lostSetbacks [state.MaxSetbacks + 1]time.Time
-	// trialEnds is zero unless the subscription's trial limits the choice.
+	// trialEnds is when the search for the subscription that crashes workers stops restricting this choice, or zero if
+	// it doesn't.
 	trialEnds time.Time
-	// trialWaits is true if a less suspected subscription has yet to get its trial.
+	// trialWaits is true if a subscription that is less likely to have caused the crash must be tested first.
 	trialWaits bool
 }
 
@@ -73,8 +75,10 @@ func For(s *state.State, now time.Time, x *state.Placement, purpose Purpose) *Ch
 	c.x = x
 	c.purpose = purpose
 	switch {
+	// Its streak has ended, but it must still avoid a bad machine, which would be the least loaded.
 	case purpose == ToTry:
 		c.attempts = x.BadRuns
+	// Otherwise a fast rollout would move it through all old workers, and never pause.
 	case !x.FailureStatus().NeedsSecondTry():
 		c.attempts = x.FailureStatus().FailedAttempts()
 	}
@@ -83,7 +87,7 @@ func For(s *state.State, now time.Time, x *state.Placement, purpose Purpose) *Ch
 	return c
 }
 
-// InGroup begins a choice that asks only which workers can get anything from balancing.
+// InGroup returns a Choice without a subscription, which tells only which workers can get work from rebalancing.
 func InGroup(s *state.State, now time.Time, group string) *Choice {
 	return &Choice{
 		State: s, now: now, group: group, purpose: ToBalance, fleet: s.Fleets.Get(group),
@@ -91,17 +95,18 @@ func InGroup(s *state.State, now time.Time, group string) *Choice {
 	}
 }
 
-// maxObjections is the room for the table's rows in a judgement.
+// maxObjections is the capacity of a judgement's array of costs. It must be at least len(objections).
 const maxObjections = 32
 
-// judgement says how well one worker suits the subscription.
+// evaluation says how well one worker suits the subscription.
 type evaluation struct {
 	worker *state.Peer
 	// veto is the first objection that forbids the worker, or nil.
 	veto *objection
-	// costs has the cost of each objection that ranks, in the order of the table.
+	// costs has the penalty from each objection that only lowers the worker's rank, in the order of the objections
+	// table.
 	costs [maxObjections]int
-	// flawed is true if an equivalent worker with more load may be better.
+	// flawed is true if the worker has a penalty that a more loaded worker of the same pool and version might not have.
 	flawed bool
 }
 
@@ -126,8 +131,8 @@ func (c *Choice) evaluate(p *state.Peer) evaluation {
 	return j
 }
 
-// isShared reports whether the next workers in a set of equivalent ones have an objection too. Without labels, such a
-// set has both versions of a rollout.
+// appliesToRest reports whether an objection to one worker also applies to the more loaded workers of the same pool and
+// version, so that the search can stop. Without version labels, such a set has both versions of a rollout.
 func (c *Choice) appliesToRest(o *objection) bool {
 	return o.shared == byLoad || o.shared == byVersion && !c.rollout.Unlabelled()
 }
@@ -142,7 +147,8 @@ func (j *evaluation) compare(other *evaluation) int {
 	return cmp.Or(slices.Compare(j.costs[:], other.costs[:]), cmp.Compare(j.worker.ID, other.worker.ID))
 }
 
-// maxRanked limits the search in a set of equivalent workers if all have a flaw, as in an outage.
+// maxRanked limits how many workers of one pool and version are evaluated if all of them have a penalty, as in an
+// outage.
 const maxRanked = 100
 
 // Best returns the best worker, or nil if all are forbidden. It also returns nil while a new group waits for more
@@ -183,7 +189,7 @@ func (c *Choice) Best() *state.Peer {
 	return best.worker
 }
 
-// Receiver returns the least loaded worker that no objection forbids, or nil.
+// LeastLoadedAllowed returns the least loaded worker that no objection forbids, or nil.
 func (c *Choice) LeastLoadedAllowed() *state.Peer {
 	for p := range c.LeastLoaded(c.group) {
 		if c.Allows(p) {
@@ -196,14 +202,14 @@ func (c *Choice) LeastLoadedAllowed() *state.Peer {
 // Allows reports whether no objection forbids a worker.
 func (c *Choice) Allows(p *state.Peer) bool { return c.evaluate(p).veto == nil }
 
-// AllowsIfRoom is Allows for a worker that would first give up one of its subscriptions.
+// AllowsIfRoom is like Allows, but assumes that a full worker first gives up one of its subscriptions.
 func (c *Choice) AllowsIfRoom(p *state.Peer) bool {
 	roomy := *c
 	roomy.roomOn = p
 	return roomy.Allows(p)
 }
 
-// Refusal returns the words of the objection that forbids a worker, such as "is full", or "".
+// Refusal returns why a worker is ruled out, such as "is full", or "" if it is not.
 func (c *Choice) Refusal(p *state.Peer) string {
 	if veto := c.evaluate(p).veto; veto != nil {
 		return veto.describe(c, p)

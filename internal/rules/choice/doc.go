@@ -15,7 +15,8 @@
 //  2. runs a version whose failures have paused its rollout
 //  3. has twice its share, in a rollout
 //  4. runs a version on which its streak has failed
-//  5. in a streak, on such a version: is not calm, or had one of its last three runs; most, if it has also just started
+//  5. while it keeps failing, on such a version: is not settled, or had one of its last three runs; above all, if that
+//     worker has also just started
 //  6. outside a streak: runs an old version; or the new one, for 10 min after a new worker drained last
 //  7. has more load
 //
@@ -23,8 +24,8 @@
 //
 // # Balancing
 //
-// Balancing sees only the runs that are not failing. It moves them only to calm workers. A worker is calm 30 s after
-// the latest of its start, its uncordoning and its last setback.
+// Balancing sees only the runs that are not failing. It moves them only to settled workers. A worker is settled 30 s
+// after the latest of its start, its uncordoning and its last setback.
 //
 // A setback is a move for balance or for room whose run ends badly within ten minutes. One round counts once. Each
 // doubles the worker's 30 s, up to 10 min, and the worker then gets one subscription before the others. The count

@@ -9,19 +9,19 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// Standing is the result of a choice for one worker.
+// WorkerRanking explains how one worker ranks in a choice.
 type WorkerRanking struct {
 	Worker *state.Peer
-	// Objection continues a sentence that begins with the worker. It is "" for the best worker. In a choice for the
-	// whole group, it is "" for each worker that can get work.
+	// Objection is a phrase such as "is full", which follows the worker's name in a sentence. It is "" for the best
+	// worker. In a choice for the whole group, it is "" for each worker that can get work.
 	Objection string
 	// Forbids is false if the worker would get the work in the absence of a better one.
 	Forbids bool
-	// Until is when the objection lapses by time alone, or zero.
+	// Until is when the objection expires, or zero if it lasts until something changes.
 	Until time.Time
 }
 
-// against returns the objection that puts a worker behind the best one.
+// decisiveObjection returns the objection that puts a worker behind the best one.
 func (j *evaluation) decisiveObjection(best *evaluation) *objection {
 	if j.veto != nil {
 		return j.veto
@@ -34,7 +34,7 @@ func (j *evaluation) decisiveObjection(best *evaluation) *objection {
 	return &objection{words: "is as good, but its id sorts later"}
 }
 
-// Explain judges every worker of the group that has not left, in the order of the choice.
+// Explain evaluates every worker of the group that has not left, and returns them from best to worst.
 func (c *Choice) Explain() []WorkerRanking {
 	var all []evaluation
 	for _, p := range c.Peers.All(c.group) {
@@ -56,7 +56,7 @@ func (c *Choice) Explain() []WorkerRanking {
 	return standings
 }
 
-// class sorts the allowed workers first, and those that are gone last.
+// sortClass sorts the allowed workers first, and those that are gone last.
 func (j *evaluation) sortClass() int {
 	switch {
 	case j.veto == nil:

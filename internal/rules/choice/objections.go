@@ -6,22 +6,24 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// objection is one reason against a worker.
+// objection is one reason against giving a subscription to a worker.
 type objection struct {
-	// words continue a sentence that begins with the worker. detail, if set, continues the words.
+	// words is a phrase that follows the worker's name in a sentence. detail, if set, returns text to append to it.
 	words  string
 	detail func(*Choice, *state.Peer) string
-	// For the purposes in forbids, the worker gets nothing. For those in ranks, it gets the work if none is better.
+	// For the purposes in forbids, the objection rules the worker out. For those in ranks, it only lowers the worker's
+	// rank.
 	forbids, ranks Purpose
-	// cost is 0 if the objection does not apply.
+	// cost returns the penalty for a worker, which is 0 if the objection does not apply.
 	cost func(*Choice, *state.Peer) int
-	// ends, if set, returns when the objection lapses by time alone. It returns zero if only a change can end it.
+	// ends, if set, returns when the objection expires. It returns zero if the objection lasts until something changes.
 	ends func(*Choice, *state.Peer) time.Time
 	// ofWorker is true if the objection is the same for every subscription.
 	ofWorker bool
-	// ofStreak is true if the objection holds only on a version that the streak has tried. Another one starts afresh.
+	// ofStreak is true if the objection applies only to workers of a version on which the subscription has recently
+	// failed.
 	ofStreak bool
-	// shared is set if the next workers in a set of equivalent ones have this objection too.
+	// shared is set if the objection also applies to the more loaded workers of the same pool and version.
 	shared objectionScope
 }
 
@@ -32,25 +34,26 @@ const (
 	byLoad
 )
 
-// objections is the whole policy. Of two rows that rank, the earlier one decides.
+// objections is the complete policy for choosing a worker. If several objections lower a rank, the earlier one weighs
+// more.
 //
 //nolint:gochecknoglobals // it never changes
 var objections = []objection{
-	// What a worker cannot do.
+	// These rule out a worker that cannot run the subscription at all.
 	{words: "is ", detail: statusDetail, ofWorker: true, forbids: always, cost: costIf(isGone)},
 	{words: "is cordoned", ofWorker: true, forbids: always, cost: costIf(isCordoned)},
 	{words: "is stuck", ofWorker: true, forbids: always, cost: costIf(isStuck)},
 	{words: "does not offer it", forbids: always, cost: costIf(lacksOffer)},
 	{words: "refuses it", detail: refusalDetail, forbids: always, cost: costIf(refuses)},
 	{words: "is its owner", forbids: ToMove, cost: costIf(isOwner)},
-	// A second run beside the one that hangs would help nobody.
+	// The worker's earlier run still hangs, so a second run there would not help.
 	{
 		words:   "still runs it after a forced handover",
 		forbids: ToMove | ToObey | ToTry | ToRetry | elective, ranks: ToRun, cost: costIf(stillRunsAfterForce),
 	},
 	{words: "is full", forbids: always, cost: costIf(isFull)},
 
-	// The trial of a crash's suspects.
+	// These separate the subscriptions that are suspected of crashing workers: see trial.go.
 	{
 		words: "first tries the subscriptions that are less suspected of a crash", ofStreak: true,
 		forbids: ToRun, cost: costIf(waitsForLessSuspected), ends: trialEnds,
@@ -61,7 +64,8 @@ var objections = []objection{
 		forbids: placing, cost: costIf(hasEnoughSuspects), ends: trialEnds,
 	},
 
-	// Versions. Each row that outranks an untried version forbids ToRetry, or a wait would end for a run elsewhere.
+	// These are about versions. An objection that weighs more than "has just failed on this version" must also forbid
+	// ToRetry. Otherwise the backoff would end early for one worker, and the retry would go to another.
 	{words: "runs an old version", shared: byVersion, forbids: ToTry, cost: costIf(runsOldVersion)},
 	{
 		words: "runs a version whose failures have paused its rollout", shared: byVersion,
@@ -88,12 +92,12 @@ var objections = []objection{
 	},
 	{words: "runs the version on which it has marks", forbids: ToSwap, cost: costIf(keepsItFromOldVersion)},
 
-	// Bad runs on the worker.
+	// These are about recent failures on the worker.
 	{
 		words: "has just started, or has had recent bad runs", ofStreak: true,
 		ranks: placing | ToTry, cost: retryPenalty,
 	},
-	// It comes before "has just started", which is the same wait, so that Explain names the cause.
+	// This comes before "has just started", which tests the same time, so that Explain names the real cause.
 	{
 		words: "waits after a move to it ended badly", ofWorker: true,
 		forbids: elective, cost: costIf(waitsAfterSetback), ends: (*Choice).SettledAt,

@@ -12,12 +12,13 @@ func Offers(s *state.State, p *state.Peer, x *state.Placement) bool {
 	return p.Eligible() && !lacksOffer(&c, p) && !refuses(&c, p)
 }
 
-// Fits reports whether a worker Offers a subscription, and has room for it.
+// Fits reports whether a worker offers a subscription, and has room for it.
 func Fits(s *state.State, p *state.Peer, x *state.Placement) bool {
 	return Offers(s, p, x) && !isFull(&Choice{State: s, x: x}, p)
 }
 
-// MayKeep is Fits for a worker that runs the subscription already. A cordon does not stop work that has nowhere to go.
+// MayKeep is like Fits, for a worker that already runs the subscription. It ignores a cordon, because that does not
+// stop work which has nowhere else to go.
 func MayKeep(s *state.State, p *state.Peer, x *state.Placement) bool {
 	uncordoned := *p
 	uncordoned.Cordon = nil
@@ -37,8 +38,8 @@ func refusalDetail(c *Choice, p *state.Peer) string {
 	return ": " + p.Placement.Refusals[c.x.Subscription]
 }
 
-// isFull counts the subscriptions that the worker is still stopping too. The worker's list must also stay within the
-// size limits of a heartbeat.
+// isFull reports whether a worker has no room for the subscription. Subscriptions that the worker is still stopping
+// count too, and its list must stay within the size limit of a heartbeat.
 func isFull(c *Choice, p *state.Peer) bool {
 	if p == c.roomOn || c.purpose == ToObey && isOwner(c, p) {
 		return false

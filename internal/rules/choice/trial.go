@@ -14,8 +14,8 @@ import (
 //
 // If a crash's only suspect proves healthy, that crash had another cause, such as an outage. That ends the trial.
 
-// trialProofs limits the length of a trial. If the group has had no crash for trialProofs times the subscription's
-// Proof, the trial ends.
+// trialProofs limits the length of a trial. It ends once the group has had no crash for trialProofs times the time that
+// the subscription needs to prove healthy.
 const trialProofs = 3
 
 // trialUntil returns when the rules must next look at a subscription's trial. It returns the zero time if the trial
@@ -35,7 +35,8 @@ func trialUntil(s *state.State, now time.Time, x *state.Placement) time.Time {
 
 func trialEnds(c *Choice, _ *state.Peer) time.Time { return c.trialEnds }
 
-// maxBlame is a half, with room for bystanders. Their least blame keeps them apart only from a lone suspect.
+// maxBlame is the most blame that the suspects on one worker may add up to. It is slightly over half, so that the
+// minimal blame of bystanders keeps them apart only from a sole suspect.
 const maxBlame = failures.WholeBlame/2 + failures.WholeBlame/1000
 
 func hasEnoughSuspects(c *Choice, p *state.Peer) bool {

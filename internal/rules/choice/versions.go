@@ -8,14 +8,17 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// undoneFor is how long the drain of a new worker suggests an undo. It may also have been a smaller canary.
+// undoneFor is how long the drain of a new version's worker is taken as a sign of a rollback. The time is limited,
+// because the team may only have scaled down a canary.
 const undoneFor = 10 * time.Minute
 
-// rollout is what the choice needs to know of the group's rollout. The pointer is nil if there is none.
+// rollout has what a choice needs to know about the group's rollout. The embedded pointer is nil if there is no
+// rollout.
 type rollout struct {
 	*state.Rollout
 
-	// marked and paused are false if no old worker could take the work instead.
+	// marked is true if subscriptions have failed on the new version, and paused if that has paused the rollout. Both
+	// are false if no old worker could take the work instead.
 	marked, paused bool
 	undone         bool
 }
@@ -25,7 +28,8 @@ func rolloutOf(s *state.State, now time.Time, group string) rollout {
 	if r.Rollout == nil {
 		return r
 	}
-	// After an undo, prefer the old version even if the new one has only stalled, which leaves no marks.
+	// After a rollback, prefer the old version even if the new one has only stalled, which is not recorded as a
+	// failure.
 	r.undone = now.Before(r.UndoneAt.Add(undoneFor)) && s.Peers.AnyOnOldVersion(r.Rollout)
 	r.marked = s.Placements.AnyVersionFailures(r.Rollout, failures.Marked) && s.Peers.AnyOnOldVersion(r.Rollout)
 	r.paused = r.marked && s.Placements.AnyVersionFailures(r.Rollout, failures.Pausing)
@@ -63,18 +67,20 @@ func hasTriedVersion(c *Choice, p *state.Peer) bool {
 	})
 }
 
-// failsOthersToo is false for a single marked subscription, which may be a broken tenant.
+// failsOthersToo reports whether several subscriptions have failed on the worker's new version. A single one may just
+// be a broken tenant.
 func failsOthersToo(c *Choice, p *state.Peer) bool {
 	return runsVersionWithFailures(c, p) && c.Placements.CountMarkedIn(c.rollout.Rollout) > 1
 }
 
-// keepsItFromOldVersion makes a full old worker give up a place. Only a run there can show that the new version is not
-// the cause.
+// keepsItFromOldVersion rules out new workers for a subscription that has failed on the new version, so that a full old
+// worker makes room for it. Only a run on the old version can show whether the new one is the cause.
 func keepsItFromOldVersion(c *Choice, p *state.Peer) bool {
 	return c.x.VersionFailures != nil && runsVersionWithFailures(c, p)
 }
 
-// VersionFailing reports whether a worker must be unready, so that its rollout pauses.
+// VersionFailing reports whether a worker's version keeps failing. The worker must then report that it is not ready,
+// which pauses the deploy.
 func VersionFailing(s *state.State, p *state.Peer) bool {
 	r := s.Rollouts.Current(p.Group)
 	x := s.Placements.FirstWithVersionFailures(r, failures.Pausing)

@@ -130,7 +130,7 @@ func endElection(
 	return &ended
 }
 
-// EndInheritedTerm expires a worker's lease on an election, if an earlier coordsvc leader granted that lease. The
+// ExpireInheritedLease expires a worker's lease on an election, if an earlier coordsvc leader granted that lease. The
 // worker must then acquire the election again, and gets a higher epoch.
 func ExpireInheritedLease(d *state.Draft, k model.ElectionKey, identity string) {
 	e := d.Elections.Get(state.Name(k.Group, k.Name))

@@ -9,7 +9,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// command writes a command line that a person can paste.
+// shellCommand writes a command line that a person can paste.
 func shellCommand(name string, args ...string) string {
 	words := []string{"coordsvc", name}
 	for _, arg := range args {
@@ -41,7 +41,7 @@ func usualAdvice(alarm model.EventType, group string) string {
 	return ""
 }
 
-// addRivals names the workers of the oldest conflict.
+// describeConflict sets the cause to the names of the workers in the group's first announced conflict.
 func (t *Problem) describeConflict(s *state.State, group string) {
 	for _, c := range s.Conflicts.Announced(group).First(1) {
 		rivals := s.Peers.Serving(group, c.Subscription)
@@ -56,7 +56,8 @@ func (t *Problem) describeConflict(s *state.State, group string) {
 	}
 }
 
-// addHeldUpWorker says since when the newest stuck or overdue worker has had its problem.
+// describeStuckOrOverdue sets the cause to the most recently stuck or overdue worker, and says how long it has had that
+// problem.
 func (t *Problem) describeStuckOrOverdue(s *state.State, now time.Time, group string) {
 	for _, a := range s.PeerAlarms.NewestRaised(group, t.Event, 1) {
 		age := spelling.Age(now.Sub(a.Since))

@@ -11,7 +11,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// Each cause fits one subscription as well as many.
+// These causes are worded so that they fit one subscription as well as many.
 const (
 	drains   = "the owner is draining"
 	crashes  = "the workers keep crashing"
@@ -40,14 +40,16 @@ func causeOf(s *state.State, x *state.Placement, status *Status) string {
 	return cause
 }
 
-// heldBeforeOverload returns 0 unless different workers have crashed with a subscription, one of them under more load
-// than before, and neither a subscription nor a version stands out.
+// loadBeforeOverload returns how many subscriptions a worker could run before the crashes began, if overload is their
+// likely cause, and otherwise 0. That is the case if different workers have crashed, one of them under more load than
+// before, and no single subscription or version stands out.
 func loadBeforeOverload(s *state.State, x *state.Placement) int {
 	last := x.LastOfStreak()
 	if last == nil || last.Failed || x.VersionFailures != nil {
 		return 0
 	}
-	// Under overload, a trial also ends with one suspect. But then the others stay down too.
+	// Under overload, the search for a culprit also ends with one suspect, but the other subscriptions then stay down
+	// too.
 	singledOut := last.Suspects == 1 || last.Suspects == failures.Bystander
 	if singledOut && s.Placements.CountIn(x.Group, state.Unserved) <= 1 {
 		return 0

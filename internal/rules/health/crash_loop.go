@@ -9,8 +9,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// addCrashLoops words the part of the orphans' alarm that is about crash loops. That work runs between its crashes, so
-// it is not called orphaned.
+// describeCrashLoops describes the crash loops in the alarm subscription.orphaned. The text does not call such work
+// orphaned, because it runs between the crashes.
 func (t *Problem) describeCrashLoops(s *state.State, now time.Time, group string) {
 	loops := s.Crashes.Loops(group)
 	loop := s.Crashes.Of(group, state.AnyWork)
@@ -49,7 +49,8 @@ func (t *Problem) describeCrashLoops(s *state.State, now time.Time, group string
 	}
 }
 
-// addBadRollout names a rollout whose workers crash or have vanished, because that is why no worker takes over.
+// describeBadRollout adds a rollout to the cause if its workers crash or have vanished, because that explains why no
+// worker takes over.
 func (t *Problem) describeBadRollout(s *state.State, now time.Time, group string) {
 	r := s.WatchedRollouts.Current(group)
 	if r == nil {

@@ -18,7 +18,7 @@ const nameBytes = 80
 
 func shortName(name string) string { return spelling.Shorten(name, nameBytes) }
 
-// departure is a worker that has left watched work behind.
+// departure is a watched worker that has left, or has dropped a subscription, without a successor.
 type departure struct {
 	state.OrphanRef
 
@@ -38,7 +38,7 @@ func departureOf(p *state.Peer, sub string) (_ departure, found bool) {
 	return d, true
 }
 
-// departuresOf returns the workers behind an alarm about missing work, the newest first.
+// departuresOf returns the departed workers that have caused an alarm about missing work, the newest first.
 func departuresOf(s *state.State, group string, alarm model.EventType) (all []departure) {
 	seen := map[*state.Peer]bool{}
 	add := func(p *state.Peer, sub string) {
@@ -67,7 +67,7 @@ func (d *departure) hasFinished() bool {
 	return !d.Dropped && p.Drain != nil && p.Drain.Intent == model.IntentGraceful && p.WorkFinished && !p.TimedOut()
 }
 
-// how is the verb of a sentence about the departure.
+// verbPhrase says how the worker has left, such as "stopped sending heartbeats".
 func (d *departure) verbPhrase() string {
 	switch p := d.Peer; {
 	case d.Absence() != nil:
@@ -139,7 +139,7 @@ func commonLabels(s *state.State, lost []departure) (labels []string) {
 	return labels[:min(len(labels), 2)]
 }
 
-// addDepartures words the cause of watched work that has no worker.
+// describeMissingWorkers sets the cause and the advice for watched subscriptions that have no worker.
 func (t *Problem) describeMissingWorkers(s *state.State, now time.Time, group string) {
 	all := departuresOf(s, group, t.Event)
 	if len(all) == 0 {
@@ -162,7 +162,8 @@ func (t *Problem) describeMissingWorkers(s *state.State, now time.Time, group st
 	}
 }
 
-// adviceAfterFinish is for work whose workers have finished in order, which may be what the team wants.
+// adviceAfterFinish returns the advice for work whose workers have all finished normally, which may be what the team
+// intended.
 func adviceAfterFinish(alertAfter, age time.Duration, group string, declared bool) string {
 	if alertAfter > 10*time.Minute { // the team has already allowed for a job's period
 		if age < alertAfter {

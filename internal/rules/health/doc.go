@@ -2,6 +2,6 @@
 // API, the commands, the dashboard, the metrics and the messages for people print these two, and judge nothing
 // themselves.
 //
-// The package is pure, and only reads. A group is degraded or down exactly while it has a Trouble, and the shipped
-// alert rules have an alert for each kind of trouble. The cost of OfGroup does not grow with the group.
+// The package is pure, and only reads. A group is degraded or down exactly while it has an open alarm, and the shipped
+// alert rules have an alert for each kind of alarm. The cost of OfGroup does not grow with the group.
 package health

@@ -14,16 +14,16 @@ import (
 // Level is a group's health. A higher one is worse.
 type Level uint8
 
-// The levels. Unknown is only for a time of which there is no record.
+// The levels, from best to worst. Unknown appears only in the history, for a time without records.
 const (
 	Unknown Level = iota
-	// Fine means that all works that should.
+	// Fine means that every subscription that should run is running.
 	Fine
-	// Changing means that work moves, is late, or has just gone down. The service still deals with that by itself.
+	// Changing means that work is moving, is late, or has only just gone down. Nobody needs to act yet.
 	Changing
-	// Degraded means that the group has a Trouble, and some of its subscriptions work.
+	// Degraded means that the group has an open alarm, but some of its subscriptions are running.
 	Degraded
-	// Down means that it has a Trouble, and none works.
+	// Down means that the group has an open alarm, and none of its subscriptions is running.
 	Down
 )
 
@@ -40,11 +40,12 @@ func (l Level) NeedsPerson() bool { return l >= Degraded }
 // Group is the health of a group.
 type Group struct {
 	Level Level
-	// Reason is a phrase. It never begins with a user's text, but may include one.
+	// Reason explains the level in a phrase. It never begins with text from a user, so it can be capitalised, but it
+	// may contain such text.
 	Reason string
-	// Since is when the oldest Trouble began, or zero.
+	// Since is when the group's oldest open alarm began, or zero.
 	Since time.Time
-	// Working and Total are those of Tally.
+	// Working counts the subscriptions that are running or being handed over, and Total counts all of them.
 	Working, Total int
 	Tally          state.Tally
 	Problems       []Problem
@@ -90,7 +91,7 @@ func (g *Group) applyProblems(lostItsWorkers bool) {
 	g.Reason = strings.Join(reasons, "; ")
 }
 
-// changesOf returns the phrases for what goes on in a group without a Trouble.
+// describeChanges returns phrases for what is changing in a group that has no open alarm.
 func describeChanges(s *state.State, now time.Time, group string) (changes []string) {
 	if n := s.CountUnreachableOverBus(group); n > 0 {
 		changes = append(changes, countWithVerb(n, "worker")+" not heard, because the bus is unavailable")
@@ -119,7 +120,7 @@ func describeChanges(s *state.State, now time.Time, group string) (changes []str
 		}
 		return append(changes, countWithVerb(missing.Len, "subscription")+" "+model.WordHandingOver)
 	}
-	// A placed worker's orphan has no row if the store has lost its member.
+	// If the store has lost a member, its orphan is missing from the subscription counts, so count the orphans too.
 	if n := cmp.Or(s.UndeclaredTally(group).Missing(), stoppedOrphans(s, group).Len); n > 0 {
 		changes = append(changes, countWithVerb(n, "subscription")+" "+model.WordWithoutWorker)
 	}

@@ -8,7 +8,8 @@ import (
 // hasLostItsWorkers reports whether a group's last workers have crashed, and dismiss_after has dismissed their orphans.
 func hasLostItsWorkers(s *state.State, group string) bool { return s.Peers.LastOfGroup(group).Len > 0 }
 
-// addLostWorkers words the orphans' alarm for such a group. Its list of orphans is empty, so the words name workers.
+// describeLostWorkers describes the alarm of a group whose last workers have crashed. Their orphans were dismissed, so
+// the text counts workers instead.
 func (t *Problem) describeLostWorkers(s *state.State, group string) {
 	lost := s.Peers.LastOfGroup(group).Len
 	if lost == 0 {

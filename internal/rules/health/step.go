@@ -6,10 +6,11 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// minLateness is more than a result needs to reach the service, and than the usual spread of durations.
+// minLateness is the delay from which a step counts as late. It allows for the time that a result needs to reach the
+// service, and for the usual variation in durations.
 const minLateness = 5 * time.Second
 
-// Lateness returns for how long a periodic step should have ended, or 0. x may be nil.
+// Lateness returns how far a periodic step is past its expected end, or 0 if it is not late. x may be nil.
 func Lateness(s *state.State, now time.Time, x *state.Placement) time.Duration {
 	if x == nil || x.Pause != nil {
 		return 0
@@ -37,7 +38,7 @@ type LateSteps struct {
 // lateStepsRead limits the records that are read for LateSteps.
 const lateStepsRead = 1000
 
-// Qualifier is what must stand before the count.
+// CountPrefix returns "at least " if Count is only a lower bound, and otherwise "".
 func (l LateSteps) CountPrefix() string {
 	if l.Count == lateStepsRead {
 		return "at least "

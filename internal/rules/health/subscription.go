@@ -30,7 +30,7 @@ func States() []State {
 	return []State{Resting, Failing, Waiting, Stopping, Stalled, Conflict, Starting, Paused, Served}
 }
 
-// Word is what people read for a state.
+// DisplayName returns the name of the state in pages and messages, such as "handing over".
 func (s State) DisplayName() string {
 	switch s {
 	case Served:
@@ -53,15 +53,15 @@ type Status struct {
 	Since time.Time
 	// Cause says why it does not work, as a phrase that names no worker. It may be a user's text.
 	Cause string
-	// Obstacle is the rules' word for the cause, or "".
+	// Obstacle is the API's code for the cause, such as "no_room", or "".
 	Obstacle string
 	// StopsLate is true if its owner should have stopped it by now.
 	StopsLate bool
-	// NeedsPerson is true if it counts towards a Trouble of its group.
+	// NeedsPerson is true if the subscription is part of an open alarm.
 	NeedsPerson bool
 }
 
-// Word is what people read for a status.
+// DisplayName returns the name of the status in pages and messages. It is more specific than that of its State.
 func (s *Status) DisplayName() string {
 	switch {
 	case s.State == Failing && s.Cause == crashes:
@@ -92,7 +92,7 @@ func Of(s *state.State, now time.Time, k model.SubscriptionKey) Status {
 	return Status{State: Waiting, Cause: "no worker reports this work"}
 }
 
-// OfPlacement is Of for a subscription that is declared or offered.
+// OfPlacement returns the status of a subscription that is declared or offered.
 func OfPlacement(s *state.State, now time.Time, x *state.Placement) Status {
 	down := !x.DownSince.IsZero()
 	status := Status{
@@ -142,7 +142,8 @@ func statusOfServed(s *state.State, x *state.Placement) Status {
 	return Status{State: Served}
 }
 
-// ofRun finds the trouble of a subscription that runs. owner may be "".
+// statusOfRunning returns the status of a running subscription if it is stalled, in a crash loop or in conflict. owner
+// may be "".
 func statusOfRunning(s *state.State, k model.SubscriptionKey, owner string) (_ Status, found bool) {
 	if stall := stallOf(s, k, owner); stall != nil {
 		return Status{State: Stalled, Since: stall.Since, Cause: causeOfStall(s, stall), NeedsPerson: true}, true
@@ -174,7 +175,7 @@ func stallOf(s *state.State, k model.SubscriptionKey, owner string) *state.Stall
 	return nil
 }
 
-// ofOrphan finds the unresolved orphan of a subscription that no workload declares.
+// statusOfOrphan returns the status of an undeclared subscription if it has an unresolved orphan.
 func statusOfOrphan(s *state.State, k model.SubscriptionKey) (_ Status, found bool) {
 	p := s.Peers.OrphanOwner(k.Group, k.Subscription)
 	if p == nil {

@@ -13,22 +13,23 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// Trouble is one kind of thing in a group for which a person is needed.
+// Problem describes one kind of open alarm for people: what is wrong, why, and what to do.
 type Problem struct {
-	// Event is the type that reports it.
+	// Event is the type of the event that raises the alarm.
 	Event model.EventType
 	// Count is the number of subscriptions or workers. For a rollout it is 1.
 	Count int
 	Since time.Time
-	// What has the count in words. Cause is the commonest one, or "".
+	// What says what is wrong, such as "3 workers are stuck". Cause is the most common cause, or "".
 	What, Cause string
 	// Advice has sentences on what to do next, or is "".
 	Advice string
-	// Refusal is the end of Cause if that names a refused heartbeat.
+	// Refusal is the part of Cause that describes a rejected heartbeat, or "".
 	Refusal string
 	// Rollout is the Number of the rollout that Cause names, or 0.
 	Rollout uint64
-	// NoticedSlowly is true if Count rises for a while although nothing gets worse: each loop needs its third crash.
+	// NoticedSlowly is true if Count may keep rising although nothing is getting worse, because each crash loop is
+	// detected only at its third crash.
 	NoticedSlowly bool
 }
 
@@ -42,7 +43,7 @@ func (t *Problem) String() string {
 	return t.What + ": " + t.Cause
 }
 
-// sampled limits the records that are read for one trouble. With more, its Cause is an estimate.
+// maxSampled limits how many records are read to describe one alarm. If there are more, the cause is an estimate.
 const maxSampled = 200
 
 // OfService returns the open alarms about coordsvc itself that a team may see. A team that is bound to groups sees
@@ -65,7 +66,8 @@ func OfService(s *state.State, now time.Time, team model.Team) []Problem {
 	return all
 }
 
-// troublesOf returns the troubles of a group, or for "" of the service. The most urgent comes first.
+// problemsOf returns a group's open alarms, the most urgent first. For the group "", it returns those about the service
+// itself.
 func problemsOf(s *state.State, now time.Time, group string) (all []Problem) {
 	alarms := notify.Alarms()
 	for i := range alarms {
@@ -79,7 +81,7 @@ func problemsOf(s *state.State, now time.Time, group string) (all []Problem) {
 	return all
 }
 
-// OfAlarm returns the trouble of one kind of alarm. It is zero unless the alarm is open.
+// OfAlarm describes one kind of alarm in a group. It returns the zero value unless the alarm is open.
 func OfAlarm(s *state.State, now time.Time, a *notify.Alarm, group string) Problem {
 	n := a.Open(s, group)
 	if n == 0 {
@@ -98,7 +100,7 @@ func OfAlarm(s *state.State, now time.Time, a *notify.Alarm, group string) Probl
 
 func causeOfAlarm(alarm model.EventType) string { return notify.AlarmOf(alarm).Cause }
 
-// findCause is for the alarms whose cause is spread over other records.
+// findCause sets the cause of those alarms whose own record does not have it.
 func (t *Problem) findCause(s *state.State, now time.Time, group string) {
 	switch t.Event { //nolint:exhaustive // the others have their cause
 	case model.EventSubscriptionUnserved:
@@ -128,7 +130,7 @@ func (t *Problem) findCause(s *state.State, now time.Time, group string) {
 	}
 }
 
-// PileUpAdvice is for a group of which OrphansPileUp is true.
+// PileUpAdvice is the advice for a group in which orphans accumulate: see OrphansPileUp.
 const PileUpAdvice = "if these names never return, set dismiss_after in the workload"
 
 // OrphansPileUp reports whether many workers have left work for good while others run, as they do if each names its
@@ -140,7 +142,8 @@ func OrphansPileUp(s *state.State, group string) bool {
 		s.Workloads.Of(group).DismissAfter == 0
 }
 
-// addRefusal names refused heartbeats in the cause of missing work, because their worker may be running that work.
+// describeRejectedHeartbeat adds a rejected heartbeat to the cause of missing work, because its sender may be running
+// that work.
 func (t *Problem) describeRejectedHeartbeat(s *state.State, group string) {
 	if t.Event != model.EventSubscriptionUnserved && t.Event != model.EventSubscriptionOrphaned {
 		return
@@ -188,7 +191,7 @@ func mostCommonStallCause(s *state.State, group string) (commonest string) {
 	return commonest
 }
 
-// count begins a phrase, as in "1 worker is" or "1,200 workers are".
+// countWithVerb begins a phrase, as in "1 worker is" or "1,200 workers are".
 func countWithVerb(n int, noun string) string {
 	if n == 1 {
 		return "1 " + noun + " is"
@@ -196,7 +199,7 @@ func countWithVerb(n int, noun string) string {
 	return spelling.WithCommas(n) + " " + noun + "s are"
 }
 
-// partly says so if only some have a cause.
+// withPartialCount appends "(n of them)" to a cause that applies to only some of the subscriptions.
 func withPartialCount(cause string, alike, all int) string {
 	if alike == all {
 		return cause

@@ -8,15 +8,15 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// Alarm is one kind of trouble that needs a person. One type of event raises it, and another ends it.
+// Alarm is one kind of problem that needs a person's attention. One type of event raises it, and another ends it.
 type Alarm struct {
 	Raised, Ended model.EventType
 	// Noun and State make a phrase such as "3 workers are stuck". An alarm of the service has no Noun, and its State is
 	// a whole sentence.
 	Noun, State string
-	// Cause is for the alarms whose records have none.
+	// Cause is a fixed explanation, for the alarms whose records have no cause of their own.
 	Cause string
-	// Resolved tells people what holds once the alarm has ended.
+	// Resolved is the text of the message that announces the alarm's end.
 	Resolved string
 
 	AlarmQueries
@@ -104,11 +104,11 @@ func HasAlarm(s *state.State, group string) bool {
 	return slices.ContainsFunc(alarms, func(a Alarm) bool { return !a.IsAboutService() && a.Open(s, group) > 0 })
 }
 
-// OfService reports whether the alarm is about coordsvc itself. Such an alarm has no group, unless it is about a
+// IsAboutService reports whether the alarm is about coordsvc itself. Such an alarm has no group, unless it is about a
 // team's webhook.
 func (a *Alarm) IsAboutService() bool { return a.Noun == "" }
 
-// OfWorkers reports whether the alarm counts and names workers.
+// IsAboutWorkers reports whether the alarm counts and names workers.
 func (a *Alarm) IsAboutWorkers() bool { return a.Noun == worker }
 
 // RaisesAlarm reports whether an event of a type begins an alarm.
@@ -124,6 +124,7 @@ func stillAlarmed(s *state.State, e *model.Event) []string {
 	}
 	return slices.DeleteFunc(namesOf(e), func(sub string) bool {
 		since, open := AlarmOf(e.Type).since(s, &e.Data, sub)
+		// The open alarm began after this event, so it is another one.
 		return !open || since.Truncate(time.Microsecond).After(e.Timestamp)
 	})
 }

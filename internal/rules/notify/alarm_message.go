@@ -5,11 +5,11 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// People get the state of an alarm, and not each of its events. So an event adds no message while one about its topic
-// waits: that one is worded only when it is sent.
+// Chats and pagers get the current state of an alarm, instead of one message for each event. A message is composed only
+// when it is sent, so an event adds nothing while a message about its alarm is already queued.
 
-// AlarmKeyOf returns the topic of an event for a webhook. It is zero unless the webhook has a format, and the event
-// raises or ends an alarm.
+// AlarmKeyOf returns the alarm that an event belongs to. It returns zero unless the webhook is a chat or pager, and the
+// event raises or ends an alarm.
 func AlarmKeyOf(w *state.Webhook, t model.EventType, group string) state.AlarmKey {
 	if w == nil || w.Format == "" {
 		return state.AlarmKey{}
@@ -20,8 +20,8 @@ func AlarmKeyOf(w *state.Webhook, t model.EventType, group string) state.AlarmKe
 	return state.AlarmKey{}
 }
 
-// joinWaiting reports whether a message about a topic waits. If that message has failed, it gets a fresh schedule, as a
-// message of its own would have.
+// mergeIntoQueuedMessage reports whether a message about the alarm is already queued, so that no new one is needed. If
+// that message has been failing, its retry schedule is reset, as it would be for a new message.
 func mergeIntoQueuedMessage(d *state.Draft, webhook string, alarmKey state.AlarmKey) (joined bool) {
 	if alarmKey.IsZero() {
 		return false
@@ -43,7 +43,8 @@ func mergeIntoQueuedMessage(d *state.Draft, webhook string, alarmKey state.Alarm
 	return true
 }
 
-// replaceMessage makes a new message about a topic the only one that says whether a second incident is open.
+// clearEarlierEscalation clears Escalated on an alarm's previous message, so that only the newest message says whether
+// a second PagerDuty incident is open.
 func clearEarlierEscalation(d *state.Draft, sent *state.Delivery) {
 	if sent.AlarmKey.IsZero() {
 		return
@@ -56,8 +57,8 @@ func clearEarlierEscalation(d *state.Draft, sent *state.Delivery) {
 	}
 }
 
-// followUp queues another message if the alarm has changed while one was under way. Those events have joined it too
-// late. Otherwise it queues the reminder, if the webhook wants one.
+// queueFollowUp queues another message if the alarm changed while the last one was being sent. Otherwise it queues a
+// reminder, if the webhook wants one.
 func queueFollowUp(d *state.Draft, sent *state.Delivery) {
 	alarmKey := sent.AlarmKey
 	if alarmKey.IsZero() {

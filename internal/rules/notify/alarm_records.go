@@ -7,21 +7,23 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// Records reads the state of one kind of alarm.
+// AlarmQueries has the functions that read one kind of alarm from the state.
 type AlarmQueries struct {
-	// Open counts the subscriptions or workers of a group that have the alarm. Any other alarm counts as one.
+	// Open counts a group's subscriptions or workers that have the alarm. For an alarm about neither, it returns 0 or
+	// 1.
 	Open func(s *state.State, group string) int
-	// Oldest says when an open alarm began, and why if its record has that. With many records, it is an estimate.
+	// Oldest returns when an open alarm began, and its reason if the record has one. With many records, the time is an
+	// estimate.
 	Oldest func(s *state.State, group string) (since time.Time, reason string)
 	// Names returns the first subscriptions or workers of an open alarm.
 	Names func(s *state.State, group string) []string
-	// since says when the alarm began that one of an event's subscriptions has now.
+	// since returns when the alarm began that is currently open for one of an event's subscriptions.
 	since func(s *state.State, about *model.EventData, sub string) (_ time.Time, open bool)
-	// endsAsWhole is true if one event ends all that the earlier ones have named.
+	// endsAsWhole is true if a single event ends the alarm for all subscriptions that earlier events have named.
 	endsAsWhole bool
 }
 
-// sampled limits the records that are read for one alarm.
+// maxSampled limits the records that are read for one alarm.
 const maxSampled = 200
 
 func unservedQueries() AlarmQueries {
@@ -45,7 +47,8 @@ func unservedQueries() AlarmQueries {
 	}
 }
 
-// sampledRecords is for the alarms whose records are not sorted by age.
+// sampledQueries builds the queries for an alarm whose records have no index by age, so that a sample of them must be
+// scanned.
 func sampledQueries(visit func(s *state.State, group string, yield func(sub string, since time.Time))) AlarmQueries {
 	return AlarmQueries{
 		Oldest: func(s *state.State, group string) (oldest time.Time, _ string) {

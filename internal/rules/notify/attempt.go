@@ -23,15 +23,17 @@ type AttemptResult struct {
 	Success, Gone bool
 	// Throttled is true for 429.
 	Throttled bool
-	// Skipped is true if a message was not sent, because it would tell nothing. That says nothing about the endpoint.
+	// Skipped is true if the message was not sent because it had nothing new to say. That says nothing about the
+	// endpoint's health.
 	Skipped bool
-	// Extra is true for an early attempt that counts against the delivery's one a minute.
+	// Extra is true for a retry ahead of schedule. Each delivery gets at most one such retry a minute.
 	Extra bool
-	// HoldUntil is set instead of an Attempt, for a delivery that must wait for an earlier one.
+	// HoldUntil is set instead of Attempt if the delivery must wait until an earlier one has been sent.
 	HoldUntil time.Time
-	// Overtaken has the ids of the earlier deliveries that the receiver rejects. After a success, they must not follow.
+	// Overtaken has the ids of earlier deliveries that the receiver keeps rejecting. Once this delivery succeeds, they
+	// are given up, so that they cannot arrive out of order.
 	Overtaken []string
-	// These are as in state.Delivery.
+	// These fields describe what an alarm message has said, and are copied into state.Delivery.
 	Told                int
 	ToldThrough         uint64
 	FirstToldAt         time.Time
@@ -88,7 +90,8 @@ func (r Rules) RecordAttempt(d *state.Draft, s *AttemptResult) *state.Delivery {
 	return one
 }
 
-// noteWaits stores the pause that a receiver asks for, and since when an alarm waits for it. It returns the webhook.
+// updateWebhookWaits stores the pause that the receiver has asked for with Retry-After, and since when an alarm message
+// has been failing. It returns the updated webhook.
 func updateWebhookWaits(d *state.Draft, old *state.Webhook, one *state.Delivery, s *AttemptResult) *state.Webhook {
 	w := *old
 	w.AlarmWaitsSince = alarmWaitsSince(d, old, one, s)
@@ -102,7 +105,8 @@ func updateWebhookWaits(d *state.Draft, old *state.Webhook, one *state.Delivery,
 	return &w
 }
 
-// addAttempt keeps the first attempt, and only the last of a series of early ones. An outage has one a minute.
+// addAttempt appends an attempt to a delivery's record. Of consecutive early retries, it keeps only the last, because a
+// long outage causes one every minute.
 func addAttempt(one *state.Delivery, s *AttemptResult) {
 	kept := len(one.Attempts)
 	if kept > 1 && s.Attempt.Early && one.LastAttempt().Early {
@@ -150,6 +154,7 @@ const jitterShare = 0.1
 // scheduleRetry sets the time of a delivery's next attempt, or gives the delivery up. A Retry-After header can only
 // lengthen the wait.
 func (r Rules) scheduleRetry(d *state.Draft, one *state.Delivery, s *AttemptResult) {
+	// The endpoint is only throttling, and is not down.
 	if s.Throttled && acceptsOtherDeliveries(d.Webhooks.Get(s.Webhook), one) {
 		one.FailuresInARow = 0
 	}
@@ -163,8 +168,8 @@ func (r Rules) scheduleRetry(d *state.Draft, one *state.Delivery, s *AttemptResu
 	one.NextAttemptAt = d.Now.Add(wait + time.Duration(s.Jitter*jitterShare*float64(wait))).UTC()
 }
 
-// takesOthers reports whether an endpoint has had a success since a delivery's previous attempt. It is false after
-// maxAttempts, so that the retries end.
+// acceptsOtherDeliveries reports whether an endpoint has had a success since a delivery's previous attempt. It is false
+// after maxAttempts, so that the retries end.
 func acceptsOtherDeliveries(w *state.Webhook, one *state.Delivery) bool {
 	if len(one.Attempts) < 2 || one.AttemptCount >= maxAttempts {
 		return false

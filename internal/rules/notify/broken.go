@@ -36,7 +36,7 @@ func AnnounceBrokenWebhooks(d *state.Draft) {
 	}
 }
 
-// whyBroken names no URL, and quotes no error, because an error may contain the URL.
+// whyBroken explains why a webhook is broken. It includes neither the URL nor an error text, which may contain the URL.
 func whyBroken(w *state.Webhook) string {
 	if !w.Enabled {
 		return fmt.Sprintf("The %s webhook %s was disabled, because %s. Repair and enable it, or remove it.",
@@ -46,7 +46,7 @@ func whyBroken(w *state.Webhook) string {
 		w.Format, w.ID, w.AlarmWaitsSince.Format(time.RFC3339))
 }
 
-// alarmWaitsSince returns that field of a webhook after an attempt.
+// alarmWaitsSince returns the new value of Webhook.AlarmWaitsSince after a delivery attempt.
 func alarmWaitsSince(d *state.Draft, w *state.Webhook, one *state.Delivery, s *AttemptResult) time.Time {
 	switch {
 	case !s.Success && !one.AlarmKey.IsZero():
@@ -64,7 +64,8 @@ func alarmWaitsSince(d *state.Draft, w *state.Webhook, one *state.Delivery, s *A
 	return time.Time{}
 }
 
-// noteWaitForPause is called for a new message about an alarm. It gets no attempt while the receiver's pause lasts.
+// trackAlarmDuringPause starts the time until a webhook counts as broken, if a new alarm message cannot be sent because
+// the receiver has asked for a pause.
 func trackAlarmDuringPause(d *state.Draft, old *state.Webhook) {
 	if old.PausedUntil.After(d.Now) && old.AlarmWaitsSince.IsZero() {
 		w := *old
@@ -73,15 +74,17 @@ func trackAlarmDuringPause(d *state.Draft, old *state.Webhook) {
 	}
 }
 
-// hearsOfBroken decides who gets an event about a broken webhook, among those whose filters pass it.
+// receivesBrokenEvent reports whether a webhook gets an event about a broken webhook. The caller has already applied
+// the webhook's filters.
 func receivesBrokenEvent(s *state.State, w *state.Webhook, e *model.Event) bool {
 	switch {
+	// A team's chat must not learn about the admin's webhooks.
 	case w.Format != "" && len(w.Groups) > 0 && e.Data.Group == "":
 		return false
 	case w.ID != e.Data.WebhookID:
 		return true
 	}
-	// A webhook hears of its own repair only if it must catch up on the others.
+	// A webhook is told of its own repair only if it knew of the alarm, or if other webhooks are still broken.
 	alarmKey := state.AlarmKey{Alarm: model.EventWebhookBroken, Group: e.Data.Group}
 	return !w.Broken() && (wasToldOpen(s, w.ID, alarmKey) || s.Webhooks.BrokenOf(e.Data.Group).Len > 0)
 }
@@ -90,8 +93,8 @@ func isAboutBroken(t model.EventType) bool {
 	return t == model.EventWebhookBroken || t == model.EventWebhookBrokenEnded
 }
 
-// ReachesNobody reports whether a webhook for people that covers all groups is broken, and no other such webhook gets
-// an alarm about work that does not run.
+// AlarmsReachNobody reports whether a chat or pager for all groups is broken, and no other one would get an alarm about
+// work that is not running.
 func AlarmsReachNobody(s *state.State) (broken bool) {
 	if s.Webhooks.BrokenOf("").Len == 0 {
 		return false

@@ -7,10 +7,11 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// A webhook for people that is added, enabled or changed has missed the events of the open alarms, and perhaps the ends
-// of those that it knows. It gets one message for each, which is dropped if it would tell nothing.
+// A chat or pager that was just added, enabled or changed has missed the events of the open alarms, and perhaps the
+// ends of those that it knows. So it gets one catch-up message for each alarm, which is dropped if it has nothing new
+// to say.
 
-// CatchUpWebhooks queues those messages. If the ledger entry fills up, the next one continues.
+// CatchUpWebhooks queues the catch-up messages. If the ledger entry fills up, the next one continues.
 func (r Rules) CatchUpWebhooks(d *state.Draft) {
 	for w := range state.Consume(d, d.Webhooks.FirstNeedingCatchUp) {
 		for _, alarmKey := range missedAlarms(&d.State, w) {
@@ -64,7 +65,8 @@ func (r Rules) catchUp(d *state.Draft, w *state.Webhook, alarmKey state.AlarmKey
 	d.PutDelivery(message)
 }
 
-// newestEvent returns an event without details if the journal has lost the real one.
+// newestEvent returns a group's newest event of a type. If the journal no longer has it, it returns a substitute
+// without details.
 func newestEvent(d *state.Draft, t model.EventType, group string) model.Event {
 	for events := range eventsOf(&d.State, t, group, 0) {
 		if len(events) > 0 {

@@ -36,8 +36,8 @@ const (
 )
 
 // Recipients returns the ids of the webhooks that must receive an event. It applies their filters and the active
-// silences. A webhook is left out if a message about the event's topic waits, or if its queue is full. If the ledger
-// entry has room, the latter is recorded as a dead delivery.
+// silences. A webhook is left out if a message about the same alarm is already queued for it, or if its queue is full.
+// If the ledger entry has room, the latter is recorded as a dead delivery.
 func (r Rules) Recipients(d *state.Draft, e *model.Event, text json.RawMessage, eventKey string) (to []string) {
 	for id, w := range d.Webhooks.All() {
 		if wantsEvent(&d.State, w, e) {
@@ -78,8 +78,8 @@ func (r Rules) Recipients(d *state.Draft, e *model.Event, text json.RawMessage, 
 	})
 }
 
-// partOf returns a webhook's part of a limit. Those that a team has registered for one group share it, or the team
-// could multiply its memory.
+// shareOfLimit returns a webhook's share of a queue limit. A team's webhooks for one group share the limit, so that
+// adding webhooks cannot multiply the team's memory.
 func shareOfLimit(d *state.Draft, webhook string, limit int) int {
 	owner := d.Webhooks.Get(webhook).Owner()
 	if owner == "" {
@@ -93,8 +93,8 @@ func CountPending(s *state.State, webhook string) int {
 	return s.Unsent.Count(webhook) + s.Deliveries.Count(webhook, state.DeliveryPending)
 }
 
-// wants reports whether a webhook subscribes to an event. An event without a group passes the group filter,
-// except a team's.
+// wantsEvent reports whether a webhook subscribes to an event. An event without a group passes any group filter, unless
+// the webhook belongs to a team.
 func wantsEvent(s *state.State, w *state.Webhook, e *model.Event) bool {
 	filtered := len(w.Groups) > 0 && (e.Data.Group != "" || w.OfTeam)
 	if w.Deleted || filtered && !slices.Contains(w.Groups, e.Data.Group) {
@@ -226,8 +226,9 @@ func ForgetEvents(d *state.Draft, limit int) {
 	}
 }
 
-// copyUnsent turns the queued events up to a ledger entry into deliveries, which need no journal. It begins with the
-// oldest, so that each webhook keeps their order. It returns false if this ledger entry has no room for all.
+// detachUnsentFromJournal turns the queued events up to a ledger entry into deliveries, which have their own copy of
+// the event, so that the journal can drop it. It begins with the oldest, to keep their order. It returns false if this
+// ledger entry has no room for all.
 func detachUnsentFromJournal(d *state.Draft, through string) (done bool) {
 	for {
 		number, queued := d.Unsent.At(0)

@@ -10,8 +10,9 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// An alarm's count does not show that a new failure has replaced a repaired one. So the journal says what is news: the
-// parts of the alarm that were raised after some ledger entry, and are still open.
+// An alarm's count stays the same if a new failure replaces a repaired one. So the functions in this file use the event
+// journal to find what is new: the subscriptions or workers whose alarm was raised after a given ledger entry, and is
+// still open.
 
 // eventsOf yields the newest events of a type in a group, from the ledger entries after the given one.
 func eventsOf(s *state.State, t model.EventType, group string, after uint64) iter.Seq[[]*state.Event] {
@@ -33,8 +34,8 @@ func eventsOf(s *state.State, t model.EventType, group string, after uint64) ite
 	}
 }
 
-// RaisedAfter returns up to n of an alarm's subscriptions or workers that were raised after a ledger entry, the newest
-// first. A part without a name, such as an alarm of the service, is "".
+// RaisedAfter returns up to n subscriptions or workers whose alarm was raised after a ledger entry and is still open,
+// the newest first. An alarm without a name, such as one about the service, appears as "".
 func (a *Alarm) RaisedAfter(s *state.State, group string, entry uint64, n int) (names []string) {
 	for events := range eventsOf(s, a.Raised, group, entry) {
 		var together []string
@@ -61,7 +62,7 @@ func (a *Alarm) NewestNames(s *state.State, group string, n int) []string {
 	return append(names, ranges.First(state.Without(a.Names(s, group), names), n-len(names))...)
 }
 
-// hasNews reports whether a part of an alarm was raised after a message had been worded.
+// hasNews reports whether the alarm was raised for another subscription or worker after a message was composed.
 func hasNews(d *state.Draft, sent *state.Delivery) bool {
 	alarmKey := sent.AlarmKey
 	raises := func(e state.Event) bool { return e.Type == alarmKey.Alarm && e.Group == alarmKey.Group }

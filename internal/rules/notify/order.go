@@ -24,7 +24,8 @@ func orderOf(e *model.Event) state.QueueOrder {
 	return o
 }
 
-// familyOf is the same for the events of an orphan, and for those of one kind of alarm. It is "" for other events.
+// eventFamily returns a key that all orphan events share, as do the events of one kind of alarm. It returns "" for
+// other events.
 func eventFamily(t model.EventType) string {
 	if alarm := AlarmOf(t); alarm != nil {
 		return string(alarm.Raised)
@@ -44,6 +45,7 @@ func rankOf(e *model.Event) state.Rank {
 	case d.Cause == model.StatusStale, d.Cause == model.CauseDropped, d.Intent == model.IntentHealthFailure,
 		d.End == model.RunCrashed:
 		return state.RankCrash
+	// Its orphan.detected may have been sent, so it is dropped only after the routine events.
 	case e.Type == model.EventOrphanResolved:
 		return state.RankOrdinary
 	case family == orphanFamily, strings.HasPrefix(string(e.Type), "assignment."):
@@ -60,7 +62,8 @@ func rankOf(e *model.Event) state.Rank {
 	return state.RankOrdinary
 }
 
-// partsOf names what an event of a matter begins or ends. It is nil if that is the whole matter.
+// subjectsOf returns the orphan ids or subscriptions that an event begins or ends an alarm for. It returns nil if the
+// event applies to the whole alarm.
 func subjectsOf(e *model.Event) []string {
 	switch alarm := AlarmOf(e.Type); {
 	case alarm == nil:
@@ -77,11 +80,11 @@ func EventOf(d *state.Delivery) (e model.Event, err error) {
 	return e, err
 }
 
-// maxPredecessors bounds the list for one delivery.
+// maxPredecessors limits how many earlier deliveries Predecessors returns.
 const maxPredecessors = 32
 
-// Predecessors returns the pending deliveries that must arrive before one, the oldest first. If complete is false,
-// there may be more.
+// Predecessors returns the pending deliveries that must reach the receiver before d, the oldest first. If complete is
+// false, there may be more.
 func Predecessors(s *state.State, d *state.Delivery) (earlier []*state.Delivery, complete bool) {
 	if d.OrderKey == "" || !d.AlarmKey.IsZero() {
 		return nil, true
@@ -107,11 +110,12 @@ func Predecessors(s *state.State, d *state.Delivery) (earlier []*state.Delivery,
 	return earlier, len(earlier) < maxPredecessors
 }
 
-// relation finds the events of a matter that share a part with one delivery's. It decodes as few as it can.
+// overlapFilter finds the events that share an orphan or a subscription with one delivery's event. It avoids decoding
+// JSON where it can.
 type overlapFilter struct {
 	of    *state.Delivery
 	parts map[string]bool
-	// quoted has the parts as JSON, if they are few.
+	// quoted has the JSON strings of parts for a quick substring test. It is nil if there are too many.
 	quoted [][]byte
 }
 
@@ -137,7 +141,8 @@ func (r *overlapFilter) includes(event json.RawMessage) bool {
 		slices.ContainsFunc(subjectsOf(&other), func(part string) bool { return r.parts[part] })
 }
 
-// IsOpen reports whether a delivery tells of an alarm that lasts, or of a crash whose work still needs an owner.
+// IsStillRelevant reports whether a delivery is about an alarm that is still open, or about a crash whose work still
+// needs an owner.
 func IsStillRelevant(s *state.State, d *state.Delivery) bool {
 	if !d.AlarmKey.IsZero() {
 		return AlarmOf(d.AlarmKey.Alarm).Open(s, d.AlarmKey.Group) > 0

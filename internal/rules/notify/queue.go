@@ -9,7 +9,8 @@ import (
 // DropsShownFor is how long a webhook reports its dropped deliveries after the last one.
 const DropsShownFor = 24 * time.Hour
 
-// hasRoom reports whether a webhook's queue takes an event. A full queue drops a less urgent one for it, if it has one.
+// makeRoomInQueue reports whether a webhook's queue can take an event. If the queue is full, it drops a less urgent
+// event to make room, if there is one.
 func (r Rules) makeRoomInQueue(d *state.Draft, webhook string, rank state.Rank) bool {
 	filled := max(CountPending(&d.State, webhook)/shareOfLimit(d, webhook, r.Queue),
 		d.Deliveries.Bytes(webhook, state.DeliveryPending)/shareOfLimit(d, webhook, byteBudget(r.Queue)))
@@ -24,7 +25,8 @@ func (r Rules) makeRoomInQueue(d *state.Draft, webhook string, rank state.Rank) 
 	return victim != nil
 }
 
-// leastUrgent returns a copy of a webhook's newest pending delivery of the highest rank beyond the given one, or nil.
+// leastUrgent returns a copy of the pending delivery that a full queue should drop: the newest one of the least urgent
+// rank. It returns nil if none is less urgent than the given rank.
 func leastUrgent(s *state.State, webhook string, beyond state.Rank) *state.Delivery {
 	for rank := state.RankRoutine; rank > beyond; rank-- {
 		eventKey := s.Unsent.NewestOfRank(webhook, rank)
@@ -41,7 +43,8 @@ func leastUrgent(s *state.State, webhook string, beyond state.Rank) *state.Deliv
 	return nil
 }
 
-// newestOrdinary needs no index, because a queue without routine events has mostly ordinary ones.
+// newestOrdinary returns the key of a webhook's newest queued event of ordinary rank, or "". A short scan is enough,
+// because it is called only when the queue has no routine events, so that most events are ordinary.
 func newestOrdinary(s *state.State, webhook string) string {
 	const maxRead = 1000
 	read := 0
@@ -57,7 +60,7 @@ func newestOrdinary(s *state.State, webhook string) string {
 	return ""
 }
 
-// drop records a delivery for which the queue has no room.
+// drop records a delivery as dead because its webhook's queue is full.
 func (r Rules) drop(d *state.Draft, dead *state.Delivery) {
 	finishDelivery(d, dead, DeadQueueFull)
 	d.Refused++

@@ -8,7 +8,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// NoteFill raises or ends the alarm of a store that fills up.
+// UpdateStoreAlarm raises or ends the alarm store.filling, according to how full the store is.
 func UpdateStoreAlarm(d *state.Draft, f model.Fill) {
 	switch raised := d.StoreAlarms.Filling() != nil; {
 	case !raised && f.Percent() >= model.FillingPercent:
@@ -24,11 +24,12 @@ func storeFillingAlarm(s *state.State) *state.ServiceAlarm { return s.StoreAlarm
 
 const (
 	busAlarmAfter = 30 * time.Second
-	// busSteadyAfter also gives a new leader the time to notice an outage that lasts.
+	// busSteadyAfter is how long the bus must work before its alarm ends. It also gives a new leader time to notice
+	// that an outage continues.
 	busSteadyAfter = 15 * time.Second
 )
 
-// NoteBusTrouble raises or ends the alarm of a bus that is unavailable. The reason is nil while it works.
+// UpdateBusAlarm raises or ends the alarm bus.unavailable. reason is the bus's error, or nil while it works.
 func UpdateBusAlarm(d *state.Draft, reason error) {
 	old := d.BusAlarms.Current()
 	if old == nil && reason == nil {
@@ -67,7 +68,8 @@ func raisedBusAlarm(s *state.State) *state.ServiceAlarm {
 // IsBusAlarmOpen reports whether bus.unavailable is raised.
 func IsBusAlarmOpen(s *state.State) bool { return raisedBusAlarm(s) != nil }
 
-// CanWarnPeople reports whether a crash would be noticed, and people told of it. A dead man's switch says exactly that.
+// CanWarnPeople reports whether a crash would be detected, and an alarm would reach people. The dead man's switch is
+// pinged only while that is true.
 func CanWarnPeople(s *state.State) bool {
 	return s.BusOutages.Current() == nil && !IsBusAlarmOpen(s) && raisedSuspensionAlarm(s) == nil &&
 		!AlarmsReachNobody(s)

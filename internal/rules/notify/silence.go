@@ -79,12 +79,12 @@ func obsolete(d *state.Draft, earlier, newer *model.Event) bool {
 	return earlier.Timestamp.Before(newer.Timestamp) && len(stillAlarmed(&d.State, earlier)) == 0
 }
 
-// troubleLasts reports whether the trouble of a suppressed event is still there.
+// problemPersists reports whether the problem that a suppressed event reports still exists.
 func problemPersists(s *state.State, e *model.Event, isOpen func(orphan string) bool) bool {
 	return slices.ContainsFunc(e.Data.OrphanIDs, isOpen) || len(stillAlarmed(s, e)) > 0
 }
 
-// ForgetWithheld deletes a peer's suppressed events whose trouble is over.
+// ForgetWithheld deletes a peer's suppressed events whose problem has ended.
 func ForgetWithheld(d *state.Draft, name string) {
 	withheld := d.Withheld.AboutPeer(name)
 	if len(withheld) == 0 {
@@ -102,10 +102,10 @@ func ForgetWithheld(d *state.Draft, name string) {
 	}
 }
 
-// maxSilences counts the ended silences too.
+// maxSilences limits the number of silences, including the ended ones.
 const maxSilences = 1000
 
-// BeginSilence stores a new silence. At a limit, an ended one makes room for it.
+// BeginSilence stores a new silence. If a limit is reached, it deletes an ended silence to make room.
 func BeginSilence(d *state.Draft, quotas model.Quotas, s *state.Silence) error {
 	limit := quota.Limit{Resource: model.ResourceSilences, Most: maxSilences}
 	trimmed := false
@@ -188,6 +188,7 @@ func sendWithheld(d *state.Draft, w *state.WithheldEvent) {
 	if w.End {
 		text = delayedEndEvent(&d.State, w)
 	}
+	// This event omits the subscriptions whose alarm has begun again, so they will need another ending event.
 	if w.End && !w.OnlyTopics {
 		markKnown(d, &e)
 	}
@@ -210,7 +211,7 @@ func sendWithheld(d *state.Draft, w *state.WithheldEvent) {
 	}
 }
 
-// narrowed returns a suppressed event with only those of its subscriptions for which it still holds.
+// withSubscriptions returns a suppressed event's JSON with only the given subscriptions.
 func withSubscriptions(w *state.WithheldEvent, subs []string) json.RawMessage {
 	e := w.Parsed
 	if len(subs) == 0 || len(subs) >= len(e.Data.Subscriptions) {
@@ -220,7 +221,8 @@ func withSubscriptions(w *state.WithheldEvent, subs []string) json.RawMessage {
 	return encode(&e)
 }
 
-// lateBeginning returns a suppressed beginning without what has ended. The silence has dropped the events that said so.
+// delayedStartEvent returns a suppressed event that begins an alarm or orphan, without the subscriptions that have
+// recovered since. The receiver would never learn of their recovery, because the silence has dropped those events.
 func delayedStartEvent(s *state.State, w *state.WithheldEvent) json.RawMessage {
 	e := w.Parsed
 	p := s.Peers.Get(w.Peer())
@@ -254,7 +256,7 @@ func encode(e *model.Event) json.RawMessage {
 	return text
 }
 
-// isOpen returns a function that reports whether an id belongs to one of a peer's unresolved orphans.
+// openOrphanFilter returns a function that reports whether an id belongs to one of a peer's unresolved orphans.
 func openOrphanFilter(s *state.State, name string) func(id string) bool {
 	open := map[string]bool{}
 	if p := s.Peers.Get(name); p != nil {

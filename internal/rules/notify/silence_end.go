@@ -8,8 +8,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// A receiver that was told of an orphan or alarm must be told of its end. So a silence keeps an end until it is over,
-// unless it has also kept the beginning from all receivers.
+// isEnd reports whether an event ends an orphan or an alarm. A receiver that was told of the beginning must also be
+// told of the end, so a silence only delays such an event, unless it has suppressed the beginning too.
 
 func isEnd(t model.EventType) bool {
 	alarm := AlarmOf(t)
@@ -26,7 +26,8 @@ func withholdEnd(d *state.Draft, w *state.WithheldEvent) {
 	}
 }
 
-// wasNeverTold reports whether the beginnings of all that an event ends are still suppressed.
+// wasNeverTold reports whether all events that began what this event ends are still suppressed, so that no receiver
+// knows of them.
 func wasNeverTold(d *state.Draft, end *state.WithheldEvent) bool {
 	untold := map[string]bool{}
 	found := false
@@ -39,7 +40,7 @@ func wasNeverTold(d *state.Draft, end *state.WithheldEvent) bool {
 	return found && !slices.ContainsFunc(subjectsOf(&end.Parsed), func(part string) bool { return !untold[part] })
 }
 
-// beginningsOf returns the suppressed beginnings of an event's matter.
+// beginningsOf returns the suppressed events that begin the same kind of orphan or alarm as e, for the same peer.
 func beginningsOf(d *state.Draft, e *model.Event) []*state.WithheldEvent {
 	if d.Withheld.Len() == 0 {
 		return nil
@@ -48,7 +49,8 @@ func beginningsOf(d *state.Draft, e *model.Event) []*state.WithheldEvent {
 		func(w *state.WithheldEvent) bool { return eventFamily(w.Parsed.Type) != eventFamily(e.Type) })
 }
 
-// isRepeat reports whether a beginning names a trouble from before a silence. A peer's events repeat the earlier names.
+// predatesSilence reports whether an event repeats a problem that began before the silence, so that receivers already
+// know of it. A peer's events repeat the subscriptions of its earlier events.
 func predatesSilence(d *state.Draft, s *state.Silence, e *model.Event) bool {
 	if e.Type != model.EventOrphanDetected {
 		return d.PeerAlarms.Of(e.Data.Group, e.Data.InstanceID, e.Type).Raised()
@@ -63,14 +65,15 @@ func predatesSilence(d *state.Draft, s *state.Silence, e *model.Event) bool {
 	return false
 }
 
-// noteTold marks the suppressed beginnings that an event repeats, although no silence matches it.
+// markRepeatedAsKnown is called for an event that is not silenced. It marks the suppressed events with the same problem
+// as known to the receivers.
 func markRepeatedAsKnown(d *state.Draft, e *model.Event) {
 	if e.Data.InstanceID != "" && eventFamily(e.Type) != "" && !isEnd(e.Type) {
 		markKnown(d, e)
 	}
 }
 
-// markKnown marks the suppressed beginnings that share a part with an event.
+// markKnown sets Known on the suppressed events that share an orphan or a subscription with e.
 func markKnown(d *state.Draft, e *model.Event) {
 	parts := state.Set(subjectsOf(e))
 	for _, w := range beginningsOf(d, e) {
@@ -84,7 +87,8 @@ func markKnown(d *state.Draft, e *model.Event) {
 	}
 }
 
-// lateEnd returns a suppressed end without the subscriptions that have the alarm again. It is nil if none is left.
+// delayedEndEvent returns a suppressed ending event without the subscriptions whose alarm was raised again. It returns
+// nil if none is left.
 func delayedEndEvent(s *state.State, w *state.WithheldEvent) json.RawMessage {
 	e := w.Parsed
 	alarm := AlarmOf(e.Type)
@@ -103,7 +107,7 @@ func delayedEndEvent(s *state.State, w *state.WithheldEvent) json.RawMessage {
 	return withSubscriptions(w, ended)
 }
 
-// knowsOf reports whether people's last message about a topic says that its alarm is open.
+// wasToldOpen reports whether the last message that a webhook got about an alarm said that the alarm is open.
 func wasToldOpen(s *state.State, webhook string, alarmKey state.AlarmKey) bool {
 	last := s.Deliveries.MessageAbout(webhook, alarmKey, state.DeliveryDelivered)
 	return last != nil && last.Told > 0

@@ -7,7 +7,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// Whatever keeps the service from judging its workers adds to one measure, the record state.Suspension:
+// The record state.Suspension adds up the time for which the service could not detect crashes, whatever the cause:
 //
 //	when                                                       the measure
 //	---------------------------------------------------------  -------------------------------------------------
@@ -20,9 +20,10 @@ import (
 // So one failover or restart counts next to nothing, however long no replica ran.
 
 const (
-	// SuspendedAfter is the measure at which the alarm is raised.
+	// SuspendedAfter is how long crash detection must have been suspended to raise the alarm.
 	SuspendedAfter = time.Minute
-	// maxGap keeps the few failovers of an upgrade from adding up to the alarm, if a group's timeout is long.
+	// maxGap limits how much of the time between two interruptions counts as suspended. Otherwise the few failovers of
+	// an upgrade could add up to an alarm in a group with a long timeout.
 	maxGap = 15 * time.Second
 	// recordEvery limits the writes during an interruption.
 	recordEvery = 5 * time.Second
@@ -31,13 +32,14 @@ const (
 // Interruption is the newest period in which this replica could not tell a crashed worker from a living one.
 type Interruption struct {
 	From, To time.Time
-	// WorksAt is when detection will have worked again, unless another interruption comes first.
+	// WorksAt is when crash detection counts as working again, unless another interruption comes first.
 	WorksAt time.Time
 	// Reason names the cause and its remedy, in sentences.
 	Reason string
 }
 
-// NoteSuspension adds an interruption to the measure, and raises or ends its alarm.
+// UpdateSuspensionAlarm adds an interruption to the total time without crash detection, and raises or ends the alarm
+// detection.suspended.
 func UpdateSuspensionAlarm(d *state.Draft, i Interruption) {
 	old := d.Suspensions.Current()
 	wasRaised := raisedSuspensionAlarm(&d.State) != nil

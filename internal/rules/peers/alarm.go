@@ -44,7 +44,8 @@ func UpdateAlarms(d *state.Draft, name string, p *state.Peer) {
 	}
 }
 
-// RaiseDueAlarms raises the alarms whose causes have lasted for alert_after, and follows the crash loops.
+// RaiseDueAlarms raises the alarms whose causes have lasted for alert_after, and updates those that a crash loop has
+// changed.
 func RaiseDueAlarms(d *state.Draft) {
 	for name := range d.DirtyAlarms() {
 		UpdateAlarms(d, name, d.Peers.Get(name))
@@ -59,7 +60,7 @@ func RaiseDueAlarms(d *state.Draft) {
 	}
 }
 
-// alarm is the record that a peer should have now.
+// alarmBuilder computes the alarm record that a peer should have now.
 type alarmBuilder struct {
 	state.PeerAlarm
 
@@ -103,7 +104,8 @@ func (a *alarmBuilder) findStuck(p *state.Peer) {
 	}
 }
 
-// isLate reports whether a cause has lasted long enough. If not, it notes when it will have.
+// checkDue reports whether a problem has lasted long enough to raise the alarm. If not, it schedules a check for that
+// time.
 func (a *alarmBuilder) checkDue(since time.Time, raised bool) bool {
 	alertAfter := a.d.Workloads.Of(a.Group).AlertAfter
 	due := model.Later(since.Add(alertAfter), a.d.QuietUntil).UTC()
@@ -114,7 +116,8 @@ func (a *alarmBuilder) checkDue(since time.Time, raised bool) bool {
 	return false
 }
 
-// isAllowedAgain reports whether a team has raised alert_after above the age of an open alarm's cause.
+// wasAlertAfterRaised reports whether the team has raised alert_after since the alarm began, to more than the problem's
+// age.
 func (a *alarmBuilder) wasAlertAfterRaised(alertAfter time.Duration) bool {
 	w := a.d.Workloads.Get(a.Group)
 	return w != nil && w.UpdatedAt.After(a.old.Since) && a.d.Now.Before(a.old.Since.Add(alertAfter))
@@ -133,7 +136,7 @@ func (a *alarmBuilder) raise(since time.Time, subs ...string) {
 	a.Subscriptions = append(a.Subscriptions, subs...)
 }
 
-// detail names the crashes or the refusal behind the orphans' alarm, or is "".
+// detail describes the crash loop or the rejected heartbeat that has caused subscription.orphaned, or returns "".
 func (a *alarmBuilder) detail() string {
 	if a.Kind != model.EventSubscriptionOrphaned {
 		return ""
@@ -161,6 +164,7 @@ func (a *alarmBuilder) store(ended model.EventType) {
 	if a.Raised() && (!a.old.Raised() || slices.ContainsFunc(a.Subscriptions, isNew) || a.Unnamed && isNew("")) {
 		data.Subscriptions = a.Subscriptions
 		data.Detail = a.detail()
+		// Emit before storing the record, because a silence reads the old record to recognise a repeat.
 		a.d.Emit(a.Kind, data)
 	}
 	a.d.PutPeerAlarm(a.Name(), record)

@@ -9,7 +9,7 @@ import (
 )
 
 // A worker that restarts within its heartbeat timeout leaves no lasting orphan, and under a new id it leaves no trace
-// on its own record. So crashes count against the subscription. Placed work has its streaks in package failures.
+// on its own record. So crashes count against the subscription. For placed work, package failures does the same job.
 //
 // A process may also crash before it reports work, or name its subscriptions after itself. So a crash that continues no
 // subscription's streak counts against state.AnyWork too, whose workers are all those of the group.
@@ -29,12 +29,13 @@ import (
 
 const loopCrashes = 3
 
-// noteEndInStreaks queues a process's end for UpdateCrashes.
+// queueExitForStreaks queues the end of a process, so that UpdateCrashes counts it in the crash streaks.
 func queueExitForStreaks(d *state.Draft, old, p *state.Peer, end *state.ProcessEnd) {
 	if !old.IsWatched() || d.Crashes.Len() == 0 && end.How != state.Crashed {
 		return
 	}
-	// A new process may report its work only after its start, so what it has dropped is its work too.
+	// A new process may report its work only some time after its start, so the subscriptions that it has dropped count
+	// too.
 	work := slices.Concat(old.Serves, old.Dropped())
 	hasNoStreak := func(sub string) bool { return d.Crashes.Of(old.Group, sub) == nil }
 	if end.How != state.Crashed {
@@ -51,8 +52,9 @@ func queueExitForStreaks(d *state.Draft, old, p *state.Peer, end *state.ProcessE
 	queueCrash(d, old, end, work)
 }
 
-// countedAtTimeout returns the subscriptions against which a stale peer's crash counts at once. A first crash waits
-// until another process has the work, so a mass staleness writes no streak for each subscription.
+// countedAtTimeout returns the subscriptions whose streaks count a stale peer's crash immediately. A subscription's
+// first crash is counted only once another process takes it over, so that a network outage does not write a streak for
+// every subscription.
 func countedAtTimeout(d *state.Draft, p *state.Peer) []string {
 	subs := p.Dropped()
 	for i := range p.Episode.Orphans {
@@ -64,8 +66,8 @@ func countedAtTimeout(d *state.Draft, p *state.Peer) []string {
 	return subs
 }
 
-// noteCrash queues an end, which may be nil, if it counts as a crash in a streak. A worker may have more subscriptions
-// than fit into one ledger entry.
+// queueCrash queues a process's end if it counts as a crash in a streak. end may be nil. A queue is needed, because a
+// worker may have more subscriptions than fit into one ledger entry.
 func queueCrash(d *state.Draft, p *state.Peer, end *state.ProcessEnd, subs []string) {
 	if end != nil && end.ShortLived && p.IsWatched() && p.Incarnation != "" && !p.StartedAt.IsZero() {
 		d.EnqueueStreaks(p.Name(), subs, end)
@@ -88,7 +90,8 @@ func (r Rules) UpdateCrashes(d *state.Draft, m state.DirtyPeer, p *state.Peer) {
 		if m.End != nil {
 			r.countEnd(d, &streak, m.End)
 		}
-		// A peer that only leaves changes nothing in a streak without cover. That spares a mass staleness the search.
+		// A peer that merely leaves cannot change a streak unless it was covering the work. Skipping the review keeps a
+		// network outage cheap.
 		if streak.Covered || m.End != nil || p == nil || !p.Gone() || sub == state.AnyWork {
 			streak.Due = time.Time{}
 		}
@@ -96,7 +99,7 @@ func (r Rules) UpdateCrashes(d *state.Draft, m state.DirtyPeer, p *state.Peer) {
 	}
 }
 
-// adoptCrashes continues the count of version 523d3a9, which kept it in the peer's record.
+// migrateCrashCount continues the crash count of release 523d3a9, which kept it in the peer's record.
 func migrateCrashCount(streak *state.CrashStreak, p *state.Peer) {
 	streak.Count = p.Crashes.Count
 	streak.Since = p.Crashes.Since
@@ -105,7 +108,7 @@ func migrateCrashCount(streak *state.CrashStreak, p *state.Peer) {
 	}
 }
 
-// EndSteadyStreaks checks the streaks that may have ended by now.
+// EndSteadyStreaks reviews the crash streaks whose Due time has passed, and ends those whose worker has become stable.
 func (r Rules) EndSteadyStreaks(d *state.Draft) {
 	for old := range state.WhileRoom(d, d.Crashes.Due(d.Now)) {
 		r.storeStreak(d, new(*old))
@@ -152,7 +155,8 @@ func countCrash(streak *state.CrashStreak, crash *state.Crash) {
 	streak.Last = *crash
 }
 
-// storeStreak ends a streak or makes it a loop, and updates the alarms that this changes.
+// storeStreak ends a streak or promotes it to a crash loop, as needed. It stores the result, and queues the affected
+// alarms.
 func (r Rules) storeStreak(d *state.Draft, streak *state.CrashStreak) {
 	group := streak.Group
 	name := streak.Name()
@@ -172,13 +176,15 @@ func (r Rules) storeStreak(d *state.Draft, streak *state.CrashStreak) {
 			continue
 		}
 		d.EnqueueAlarms(state.Name(group, changed.AlarmID))
+		// The loop's alarm replaces that of the subscription's orphan.
 		if former := d.Peers.OrphanOwner(group, changed.Subscription); former != nil {
 			d.EnqueueAlarms(former.Name())
 		}
 	}
 }
 
-// findCrashLoops adds the crash loops that are reported under the alarm's instance id. Its peer may be gone.
+// findCrashLoops adds the crash loops that are reported under the alarm's instance id. The peer with that id may no
+// longer exist.
 func (a *alarmBuilder) findCrashLoops() {
 	for streak := range a.d.Crashes.LoopsWithAlarmID(a.Group, a.InstanceID) {
 		if streak.Subscription == state.AnyWork {

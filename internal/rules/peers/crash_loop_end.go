@@ -17,11 +17,12 @@ import (
 // The streak is then dormant, and continues at once if that version crashes again.
 
 const (
-	// longestPause limits the wait for a crashed version's next start, and is the time for which a streak is dormant.
+	// longestPause is the longest wait for a crashed version's next start. It is also how long a dormant streak is
+	// kept.
 	longestPause = 15 * time.Minute
-	// maxRunners bounds the search for a lasting worker among those that share a subscription.
+	// maxRunners limits the search for a stable worker among those that share a subscription.
 	maxRunners = 200
-	// sampledOfVersion bounds that search among the workers of one version.
+	// sampledOfVersion limits the search for a stable worker among the workers of one version.
 	sampledOfVersion = 5
 )
 
@@ -34,7 +35,8 @@ func isStillNeeded(d *state.Draft, streak *state.CrashStreak) bool {
 	return d.Peers.IsWatchedSubscription(group, sub) && d.Row(group, sub) != state.RowPaused
 }
 
-// reviewStreak makes a streak dormant, or reports that it is over. It sets when to look again.
+// reviewStreak reports whether a streak is over, and makes it dormant if other versions have taken over. It also
+// schedules the next review.
 func (r Rules) reviewStreak(d *state.Draft, streak *state.CrashStreak) (over bool) {
 	if streak.Due.After(d.Now) {
 		return false
@@ -68,14 +70,16 @@ func (r Rules) reviewStreak(d *state.Draft, streak *state.CrashStreak) (over boo
 	return !streak.IsOpen() && reachedOrSchedule(d, streak, streak.DormantSince.Add(longestPause))
 }
 
-// goneAt returns when a scheduler would have restarted the crashed version. A new leader has heard nobody yet.
+// goneAt returns the time by which a scheduler would have restarted the crashed version. After a failover, it allows
+// for the workers to reach the new leader.
 func (r Rules) goneAt(d *state.Draft, streak *state.CrashStreak) time.Time {
 	wait := min(2*streak.LongestPause+state.SteadyAfter, longestPause)
 	noticedWithin := r.Timeout(streak.Group) + state.SteadyAfter
 	return model.Later(streak.Last.EndedAt.Add(max(wait, noticedWithin)), d.QuietUntil)
 }
 
-// awaitTime reports whether a time has come. If not, the streak is reviewed by then.
+// reachedOrSchedule reports whether a time has passed. If not, it schedules the streak's review for that time at the
+// latest.
 func reachedOrSchedule(d *state.Draft, streak *state.CrashStreak, at time.Time) bool {
 	if at.After(d.Now) && (streak.Due.IsZero() || at.Before(streak.Due)) {
 		streak.Due = at.UTC()
@@ -83,7 +87,8 @@ func reachedOrSchedule(d *state.Draft, streak *state.CrashStreak, at time.Time) 
 	return !at.After(d.Now)
 }
 
-// awaitLasting is hasLasted, and has the streak reviewed when that may have changed.
+// isStableOrSchedule reports whether a worker has run for a minute since the given time. If not, it schedules the
+// streak's review for when that may have changed.
 func (r Rules) isStableOrSchedule(d *state.Draft, streak *state.CrashStreak, p *state.Peer, since time.Time) bool {
 	return reachedOrSchedule(d, streak, since.Add(state.SteadyAfter)) &&
 		(isStableSince(d, p, since) || reachedOrSchedule(d, streak, r.afterNextHeartbeat(d, p.Group)))
@@ -94,8 +99,8 @@ func (r Rules) afterNextHeartbeat(d *state.Draft, group string) time.Time {
 	return d.Now.Add(r.Timeout(group)/3 + 1).UTC()
 }
 
-// hasLasted reports whether a worker has sent heartbeats for a minute since a time. A dead process stays healthy for a
-// timeout, so the present time proves nothing.
+// isStableSince reports whether a worker has kept sending heartbeats for a minute since the given time. It uses the
+// last heartbeat instead of the current time, because a dead process counts as healthy until its timeout.
 func isStableSince(d *state.Draft, p *state.Peer, since time.Time) bool {
 	return d.LastHeard(p).Sub(since) >= state.SteadyAfter
 }
@@ -105,7 +110,7 @@ func anyIsStable(d *state.Draft, workers []*state.Peer, version string) bool {
 		func(p *state.Peer) bool { return p.Version() == version && isStableSince(d, p, p.ProcessStart()) })
 }
 
-// workersOf returns the healthy workers that can end a streak, or a sample of them.
+// workersOf returns the healthy workers whose stability would end a streak. If there are many, it returns a sample.
 func workersOf(d *state.Draft, streak *state.CrashStreak) (workers []*state.Peer) {
 	group := streak.Group
 	if streak.Subscription != state.AnyWork {

@@ -19,7 +19,7 @@ import (
 
 const dismissedByTimer = "the workload's dismiss_after has passed"
 
-// DismissalOf returns when the workload's dismiss_after ends an unresolved orphan, or zero if it does not. After an
+// DismissalTime returns when the workload's dismiss_after ends an unresolved orphan, or zero if it does not. After an
 // outage of the service, the workers first get time to report.
 func DismissalTime(d *state.Draft, o state.OrphanRef) time.Time {
 	after := d.Workloads.Of(o.Group).DismissAfter
@@ -50,8 +50,9 @@ func dismissExpired(d *state.Draft, name string) {
 	}
 }
 
-// noteIdleLastOfGroup must be called after a peer has departed. An idle peer, such as a standby or one that was still
-// starting, leaves no orphan whose dismissal could set the flag.
+// flagIdleLastOfGroup sets LastOfGroup if an idle peer has crashed, and its group has no healthy peer left. Such a
+// peer, for example a standby, leaves no orphan whose dismissal would set the flag. Call it after the peer has
+// departed.
 func flagIdleLastOfGroup(d *state.Draft, p *state.Peer) {
 	if d.Workloads.Of(p.Group).DismissAfter == 0 || !p.IsWatched() || len(p.Episode.Orphans) > 0 ||
 		!p.TimedOut() && !p.AnnouncedFailure() ||
@@ -68,8 +69,8 @@ func hasHealthyPeer(d *state.Draft, group string) bool {
 	return d.Peers.CountWithStatus(group, model.StatusHealthy) > 0
 }
 
-// enqueueLastOfGroup must be called before a peer becomes healthy. A group may have more last workers than fit into
-// one ledger entry.
+// enqueueLastOfGroup queues the peers with LastOfGroup, so that their alarms end. Call it before a peer becomes
+// healthy. A queue is needed, because they may not all fit into one ledger entry.
 func enqueueLastOfGroup(d *state.Draft, group string) {
 	if hasHealthyPeer(d, group) {
 		return
@@ -79,7 +80,8 @@ func enqueueLastOfGroup(d *state.Draft, group string) {
 	}
 }
 
-// endLastOfGroup clears a peer's flag once its group has a worker again. It returns the peer's record.
+// endLastOfGroup clears a peer's LastOfGroup flag once its group has a healthy worker again. It returns the peer's
+// current record.
 func endLastOfGroup(d *state.Draft, old *state.Peer) *state.Peer {
 	if old == nil || !old.LastOfGroup || !hasHealthyPeer(d, old.Group) {
 		return old
@@ -90,7 +92,8 @@ func endLastOfGroup(d *state.Draft, old *state.Peer) *state.Peer {
 	return &p
 }
 
-// findLostGroup keeps the dismissed orphans of a group's last worker in its alarm.
+// findLostGroup keeps the alarm open for a group's last crashed worker, even though dismiss_after has dismissed its
+// orphans.
 func (a *alarmBuilder) findLostGroup(p *state.Peer) {
 	if !p.LastOfGroup || p.Episode == nil {
 		return

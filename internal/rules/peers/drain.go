@@ -108,8 +108,8 @@ func (r Rules) heartbeatInDrain(d *state.Draft, old, p *state.Peer, hb *model.He
 	r.endDrain(d, p.Name())
 }
 
-// noteStop records since when a peer has reported no work after its deadline. Such a peer may send heartbeats for ever,
-// as after a deploy that has told it to go quiet and has then failed.
+// trackStopInDrain records since when a peer has reported no work after its drain deadline. Such a peer may keep
+// sending heartbeats for ever, for example after a deploy has told it to go quiet and has then failed.
 func trackStopInDrain(d *state.Draft, old, p *state.Peer, hb *model.Heartbeat) {
 	drain := *p.Drain
 	switch {
@@ -144,8 +144,8 @@ func stoppedBefore(old *state.Peer, n *model.Shutdown) time.Time {
 	return time.Time{}
 }
 
-// begunInDrain returns the subscriptions that a draining peer reports for the first time. The peer may have started
-// them just as its shutdown began. Their next owners must wait until this peer has stopped them.
+// startedDuringDrain returns the subscriptions that a draining peer reports for the first time. The peer may have
+// started them just as its shutdown began. Their next owners must wait until this peer has stopped them.
 func startedDuringDrain(old, p *state.Peer) []string {
 	if !p.Drain.FinishedAt.IsZero() {
 		return nil
@@ -156,7 +156,7 @@ func startedDuringDrain(old, p *state.Peer) []string {
 		func(sub string) bool { return !room.take(sub) })
 }
 
-// putChanged writes a peer's record unless only LastSeen has changed.
+// putIfChanged writes a peer's record unless only LastSeen has changed.
 func putIfChanged(d *state.Draft, old, p *state.Peer) {
 	before := *old
 	before.LastSeen = p.LastSeen

@@ -127,8 +127,8 @@ func orphanDropped(d *state.Draft, p *state.Peer, subs []string) {
 	d.Emit(model.EventOrphanDetected, orphanData(d, p, subs))
 }
 
-// tidyOrphans updates the orphans of a healthy peer. It resolves each orphan that the peer serves again, and moves all
-// resolved orphans to the history. It reports whether it moved any.
+// archiveResolvedOrphans updates the orphans of a healthy peer. It resolves each orphan that the peer serves again, and
+// moves all resolved orphans to the history. It reports whether it moved any.
 func archiveResolvedOrphans(d *state.Draft, p *state.Peer) bool {
 	if p.Episode == nil {
 		return false

@@ -134,7 +134,7 @@ func orphanedSubscriptions(a *state.Episode, in model.OrphanState) (subs []strin
 	return subs
 }
 
-// AnnounceAgain repeats orphan.detected for one of a peer's open orphans.
+// RepeatOrphanDetected repeats orphan.detected for one of a peer's open orphans.
 func RepeatOrphanDetected(d *state.Draft, p *state.Peer, sub string) {
 	d.Emit(model.EventOrphanDetected, orphanData(d, p, []string{sub}))
 }
@@ -192,8 +192,8 @@ func ServingIDs(d *state.Draft, group, sub, except string) (ids []string) {
 	return ids
 }
 
-// noteAbsence keeps the time at which a returning peer had stopped. Otherwise the alarm for an orphan that it has not
-// resumed yet would count from the start of its drain. Placed work has its runs for that.
+// recordAbsence records when a returning watched worker had stopped. Otherwise the alarm for an orphan that it has not
+// resumed yet would count from the start of its drain. For placed work, the run history has that time.
 func recordAbsence(d *state.Draft, p *state.Peer) {
 	if p.Episode == nil || p.Placement != nil {
 		return

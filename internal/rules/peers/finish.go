@@ -50,8 +50,8 @@ func mergeFinal(live, last *state.Drain) *state.Drain {
 	return &drain
 }
 
-// predates reports whether a shutdown notification was sent before the peer's current process started. It is always
-// false if the notification has an incarnation, because that already identifies the process.
+// predatesProcess reports whether a shutdown notification was sent before the peer's current process started. It is
+// always false if the notification has an incarnation, because that already identifies the process.
 func predatesProcess(p *state.Peer, n *model.Shutdown, clock model.Clock) bool {
 	sent := n.ReceivedAt
 	if !n.InitiatedAt.IsZero() {
@@ -63,8 +63,8 @@ func predatesProcess(p *state.Peer, n *model.Shutdown, clock model.Clock) bool {
 	return n.Incarnation == "" && !sent.IsZero() && sent.Before(p.StartedAt)
 }
 
-// wasOvertaken reports whether a terminated process sent a heartbeat before its last shutdown notification. On a bus,
-// the two travel apart. No heartbeat is a timeout late, so a wrong clock cannot keep a peer terminated for longer.
+// isLateHeartbeat reports whether a terminated process sent this heartbeat before its last shutdown notification, which
+// can overtake it on a bus. The check ends after one timeout, so that a wrong clock cannot keep a peer terminated.
 func (r Rules) isLateHeartbeat(d *state.Draft, p *state.Peer, hb *model.Heartbeat, sentAt time.Time) bool {
 	if p.Status != model.StatusTerminated || p.Drain.Unconfirmed || isFromAnotherProcess(p.Drain, hb) ||
 		hb.Timestamp.IsZero() {

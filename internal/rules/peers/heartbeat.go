@@ -69,8 +69,10 @@ func (r Rules) ApplyHeartbeat(d *state.Draft, hb *model.Heartbeat, alive bool, s
 		endStuck(d, &p, nil)
 		supersede(&p, hb.Incarnation, hb.Timestamp)
 		p.Crashes = nil
+		// The old process's crash counts now that it has a successor.
 		queueCrash(d, old, r.endOfStale(old), slices.Concat(old.Serves, old.Dropped()))
 		p.StartedAt = d.Now.UTC()
+		// After a problem, the peer must emit events again, so that its recovery is visible.
 		p.Transient = hb.Transient && departsInOrder(old)
 		if seen.Connected {
 			awaitReplaced(d, &p, old.Incarnation)
@@ -165,7 +167,8 @@ func (r Rules) RecordAsStale(d *state.Draft, k model.PeerKey, firstSeen time.Tim
 	}
 }
 
-// NoteLifeline records whether the lifeline of a peer's present process is direct.
+// RecordLifeline records whether the connection that reveals a crash of the peer's process reaches the service without
+// a proxy.
 func RecordLifeline(d *state.Draft, name, incarnation string, direct bool) {
 	old := d.Peers.Get(name)
 	if old == nil || old.Incarnation != incarnation {
@@ -179,15 +182,16 @@ func RecordLifeline(d *state.Draft, name, incarnation string, direct bool) {
 	putPeer(d, &p)
 }
 
-// NoteDisconnect records when a peer's connection closed, before its timeout is applied. Its runs end then.
+// RecordDisconnect records when a peer's connection closed, which becomes the end of its runs. Call it before the
+// timeout is applied.
 func RecordDisconnect(d *state.Draft, old *state.Peer, at time.Time) {
 	p := *old
 	p.DisconnectedAt = at.UTC()
 	putPeer(d, &p)
 }
 
-// WorkerOf extracts the subscriptions that a worker can serve, and its capacity, from a heartbeat. It returns nil if
-// the sender picks its subscriptions itself.
+// PlacedWorkerFrom extracts the subscriptions that a worker can serve, and its capacity, from a heartbeat. It returns
+// nil if the sender picks its subscriptions itself.
 func (r Rules) PlacedWorkerFrom(hb *model.Heartbeat) *state.PlacedWorker {
 	if hb.CanServe == nil {
 		return nil

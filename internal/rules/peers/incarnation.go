@@ -26,7 +26,7 @@ func IsEarlierIncarnation(p *state.Peer, incarnation string) bool {
 	return p != nil && incarnation != "" && slices.Contains(p.Earlier, incarnation)
 }
 
-// noteIDConflict records a heartbeat from a replaced process while the current one is alive. A single heartbeat may
+// recordIDConflict records a heartbeat from a replaced process while the current one is alive. A single heartbeat may
 // have been in transit during the restart. A second one, or one sent after the restart, proves that two processes use
 // the id.
 func (r Rules) recordIDConflict(d *state.Draft, old *state.Peer, hb *model.Heartbeat) {

@@ -93,6 +93,7 @@ func (r Rules) LostSubscriptions(s *state.State, p *state.Peer, hb *model.Heartb
 	for _, sub := range hb.Subscriptions {
 		c := s.Claims.Get(state.Name(p.Group, sub))
 		x := placedElsewhere(s, p, sub)
+		// A draining peer loses a subscription only to a holder with a fencing token.
 		if onlyDrains && c == nil && x == nil {
 			continue
 		}

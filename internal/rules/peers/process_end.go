@@ -18,13 +18,14 @@ import (
 //	is replaced under its id without a notification                   crashed
 //	is heard again after its timeout                                  come back
 
-// putPeer writes a peer's record, and records what the change means for its process.
+// putPeer writes a peer's record, and updates the run history, the crash streaks and the rollout if its process has
+// ended.
 func putPeer(d *state.Draft, p *state.Peer) {
 	trackProcessEnd(d, d.Peers.Get(p.Name()), p)
 	d.PutPeer(p)
 }
 
-// forgetPeer is putPeer for a record that is removed.
+// forgetPeer deletes a peer's record, and ends its runs.
 func forgetPeer(d *state.Draft, name string) {
 	trackProcessEnd(d, d.Peers.Get(name), nil)
 	d.ForgetPeer(name)
@@ -42,7 +43,7 @@ func trackProcessEnd(d *state.Draft, old, p *state.Peer) {
 	}
 }
 
-// endOf says how the process in a peer's old record has ended, once p replaces that record. Either may be nil.
+// processEndBetween returns how a peer's process has ended when its record changes from old to p. Either may be nil.
 func processEndBetween(d *state.Draft, old, p *state.Peer) state.ProcessEnd {
 	if old == nil || p == nil {
 		return state.ProcessEnd{}
@@ -63,7 +64,7 @@ func processEndBetween(d *state.Draft, old, p *state.Peer) state.ProcessEnd {
 	return state.ProcessEnd{How: exitKindOf(old)} // it runs, or has restarted without an incarnation
 }
 
-// endingOf says what one record knows about the end of its process.
+// exitKindOf returns how the peer's process has ended according to its record alone, or 0 if it is still running.
 func exitKindOf(p *state.Peer) state.ExitKind {
 	switch {
 	case p.TimedOut(), p.AnnouncedFailure():
@@ -74,8 +75,8 @@ func exitKindOf(p *state.Peer) state.ExitKind {
 	return 0
 }
 
-// endOfStale repeats the end of a peer that is stale, and returns nil for any other. Its LastSeen may be hours too
-// early if it has crashed during a failover.
+// endOfStale returns the crash of a stale peer, or nil if the peer is not stale. If it crashed during a failover, its
+// LastSeen may be hours too early, so its lifetime is estimated from the timeout.
 func (r Rules) endOfStale(p *state.Peer) *state.ProcessEnd {
 	if p.Status != model.StatusStale {
 		return nil
@@ -98,11 +99,12 @@ func isReplaced(old, p *state.Peer) bool {
 	return old != nil && p != nil && old.Incarnation != p.Incarnation && (old.Incarnation != "" || old.Drain != nil)
 }
 
-// comebacks applies CameBack to the history of runs, whose records are never changed. It has the processes of the sets
-// that it has been shown.
+// returnedProcesses has the processes that are known to have run again later. It corrects apparent crashes in the run
+// history when that is read, because the stored records never change.
 type returnedProcesses map[model.Process]bool
 
-// correct returns a set with its true end. Pass the sets of a group with the newest first.
+// correct returns a run set, with its end changed from crashed to cut off if the process has come back. Pass a group's
+// sets from newest to oldest.
 func (later returnedProcesses) correct(s *state.State, stored *state.RunSet) state.RunSet {
 	set := *stored
 	if set.IsCrash() && !set.Announced && set.Incarnation != "" {

@@ -51,8 +51,8 @@ func ReplacedDeadline(d *state.Draft, r *state.ReplacedProcess) time.Time {
 	return model.Later(r.Deadline, d.QuietUntil)
 }
 
-// NoteDisconnectOfReplaced records that the connection of a replaced process broke. It has the disconnect timeout to
-// return.
+// RecordReplacedDisconnect records that the connection of a replaced process has broken. It counts as crashed unless it
+// reconnects within the disconnect timeout.
 func (r Rules) RecordReplacedDisconnect(d *state.Draft, who model.PeerKey, incarnation string) {
 	within := r.DisconnectTimeout(who.Group)
 	if within > 0 && !d.Workloads.Of(who.Group).StopWhenCutOff {
@@ -62,10 +62,11 @@ func (r Rules) RecordReplacedDisconnect(d *state.Draft, who model.PeerKey, incar
 	}
 }
 
-// noteReplacedHeartbeat records whether a replaced process has stopped its subscriptions, and extends its deadline.
+// recordReplacedHeartbeat records whether a replaced process has stopped its subscriptions, and extends its deadline.
 func (r Rules) recordReplacedHeartbeat(d *state.Draft, hb *model.Heartbeat) {
 	p := *d.Peers.Get(state.PeerName(hb.Key()))
-	// Its heartbeats get answers, so it is not cut off, and may need longer than StoppedBy.
+	// The process still gets responses, so it does not stop by itself as a cut-off worker would, and may need longer
+	// than StoppedBy.
 	if d.Workloads.Of(hb.Group).StopWhenCutOff {
 		awaitReplaced(d, &p, hb.Incarnation)
 	}
@@ -77,7 +78,7 @@ func (r Rules) recordReplacedHeartbeat(d *state.Draft, hb *model.Heartbeat) {
 	})
 }
 
-// noteReplacedShutdown records that a replaced process has finished its drain.
+// recordReplacedShutdown records that a replaced process has finished its drain.
 func recordReplacedShutdown(d *state.Draft, n *model.Shutdown) {
 	if n.Finished {
 		p := d.Peers.Get(state.Name(n.Group, n.InstanceID))

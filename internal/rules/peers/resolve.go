@@ -20,7 +20,7 @@ func closeEpisode(d *state.Draft, p *state.Peer, how model.Resolution) {
 	p.Episode = nil
 }
 
-// The function resolve ends the peer's orphans that a filter selects, and emits one event for all of them. It reports
+// resolve ends the peer's orphans that a filter selects, and emits one event for all of them. It reports
 // whether there were any.
 func resolve(
 	d *state.Draft, p *state.Peer, how model.Resolution, claimant string, which func(*state.Orphan) bool,
@@ -137,8 +137,8 @@ func whyNotWanted(d *state.Draft, former *state.Peer, sub string) model.Resoluti
 	return ""
 }
 
-// wasMember reports whether a name without a placement was removed. A member that a restore has lost has no runs, and
-// its orphan tells the operator of that loss.
+// wasMember reports whether a subscription without a placement is a member that was removed on purpose. It is false for
+// a member that a restore has lost, which has no runs, so that its orphan alerts the operator.
 func wasMember(s *state.State, group, sub string) bool {
 	removed := s.Formers.Of(state.Name(group, sub), model.LostByRemoval) != nil
 	return s.InOpenRange(group, sub) && (removed || len(s.Runs.Of(group, sub)) > 0)

@@ -7,7 +7,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// ForgetRestoredPeers deletes the records of running peers that no heartbeat of this term has confirmed.
+// ForgetRestoredPeers deletes the records of running peers that came from a backup, unless they have sent a heartbeat
+// to the current leader.
 func ForgetRestoredPeers(d *state.Draft) {
 	for name := range d.RestoredPeers() {
 		old := d.Peers.Get(name)
@@ -26,7 +27,8 @@ func ForgetRestoredPeers(d *state.Draft) {
 	}
 }
 
-// onlyCordon returns the record of a worker that has ended without work. Any process under its id joins again.
+// cordonOnlyRecord returns a record that keeps a worker's cordon, but shows the worker as terminated without work. The
+// next heartbeat under its id makes it healthy again.
 func cordonOnlyRecord(p *state.Peer, now time.Time) *state.Peer {
 	return &state.Peer{
 		Group: p.Group, ID: p.ID, FirstSeen: p.FirstSeen, LastSeen: p.LastSeen, Labels: p.Labels,

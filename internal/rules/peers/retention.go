@@ -38,10 +38,11 @@ func ForgetEpisodes(d *state.Draft) {
 // minRetention is how long a departed peer is kept while memory is short. Its last messages may still arrive.
 const minRetention = time.Minute
 
-// desperateFill is where half of the memory's reserve is gone.
+// criticalMemoryFill is the memory fill ratio at which half of the reserve above the limit is used up.
 const criticalMemoryFill = 1.5
 
-// spareForMemory returns a departed peer whose memory the service or its own group needs, or nil.
+// peerToEvictForMemory returns a departed peer to delete early because the service or the peer's group is short of
+// memory, or nil.
 func (r Rules) peerToEvictForMemory(d *state.Draft) *state.Peer {
 	var spares []*state.Peer
 	for key := range r.Quotas {
@@ -59,8 +60,9 @@ func (r Rules) peerToEvictForMemory(d *state.Draft) *state.Peer {
 			return p
 		}
 	}
-	// A peer's orphans take more memory than it was admitted with. So a crash loop grows on after its refusal, and
-	// would pass the limit within minRetention. A small group is not the cause, even if it is the largest.
+	// A peer's orphans take more memory than its admission allowed for. So a group in a crash loop keeps growing even
+	// after new workers are refused, and would exceed the limit within minRetention. A small group cannot be the cause,
+	// even if it is the largest.
 	largest, bytes := d.Usage.Largest(model.ResourceMemory)
 	if use.Fill > criticalMemoryFill && int64(bytes) > use.Limit/10 {
 		return oldestCrashed(d, largest, func(p *state.Peer) bool {
@@ -71,7 +73,8 @@ func (r Rules) peerToEvictForMemory(d *state.Draft) *state.Peer {
 	return nil
 }
 
-// oldestCrashed returns a fitting one among a group's oldest peers that have gone and left orphans, or nil.
+// oldestCrashed returns the first of a group's departed peers with orphans for which fits returns true, or nil. It
+// checks only the 100 oldest.
 func oldestCrashed(d *state.Draft, group string, fits func(*state.Peer) bool) *state.Peer {
 	crashed := func(p *state.Peer) bool { return p.Gone() && !p.Leaving() && p.HasOrphans() }
 	left := 100
@@ -117,8 +120,8 @@ func (r Rules) admit(d *state.Draft, group string) error {
 	return nil
 }
 
-// replaceWorker makes room by removing a placed worker that has left orphans, or else returns the refusal. Only a
-// replacement resolves those orphans, and placement needs none of them.
+// evictPlacedWorker makes room by removing a departed placed worker that has orphans, and otherwise returns the given
+// error. Those orphans could only be resolved by a new worker, and placement does not need them.
 func evictPlacedWorker(d *state.Draft, group string, refusal error) error {
 	spare := oldestCrashed(d, group, func(p *state.Peer) bool { return p.Placement != nil })
 	if spare == nil {

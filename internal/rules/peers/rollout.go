@@ -12,8 +12,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// The rollout of workers that choose their own work is a record for people. It steers nothing, and raises no alarm.
-// This file keeps the record's facts, and verdict.go judges them. No time ends a rollout whose version has a worker.
+// A rollout of watched workers is recorded only to inform people. It controls nothing, and raises no alarm. This file
+// keeps the record's facts, and verdict.go judges them. No timeout ends a rollout while its version has a worker.
 //
 //	when                                                                      the rollout
 //	------------------------------------------------------------------------  -----------------------------------
@@ -30,19 +30,21 @@ import (
 //	** not during a crash loop of its version
 
 const (
-	// givenUpAfter is twice the time that Kubernetes may wait before it restarts a container.
+	// givenUpAfter is how long a version may have no worker before its rollout is abandoned. It is twice the longest
+	// delay of Kubernetes before it restarts a container.
 	givenUpAfter = 10 * time.Minute
-	// longestRecreate keeps a group that was scaled to zero overnight from having a rollout of many hours.
+	// longestRecreate is the longest gap between the old version's drain and the new version's start that counts as one
+	// rollout. Otherwise a group that was scaled to zero overnight would have a rollout of many hours.
 	longestRecreate = time.Hour
 	// judgeEvery is how often the current rollouts are judged, because an unchanged heartbeat can complete one.
 	judgeEvery = time.Second
-	// maxVersions bounds the cost of a label that differs for each worker.
+	// maxVersions limits the versions that are tracked for a group, in case the version label differs for each worker.
 	maxVersions = 50
 
 	replacedBy = "it was replaced by "
 )
 
-// FollowRollouts begins, updates and ends the rollouts of watched groups.
+// UpdateRollouts begins, updates and ends the rollouts of watched groups.
 func (r Rules) UpdateRollouts(d *state.Draft) {
 	if d.Now.Sub(d.JudgedAt).Abs() >= judgeEvery {
 		d.JudgedAt = d.Now
@@ -91,7 +93,8 @@ func (r Rules) updateRollout(d *state.Draft, group string) {
 	}
 }
 
-// beginRollout is given the group's versions before and after some changes.
+// beginRollout begins or reopens a rollout if a version has appeared. before and versions are the group's versions
+// before and after the changes.
 func beginRollout(d *state.Draft, group string, before, versions []string, changes []state.RunChange) {
 	if d.Peers.Workers(group) > 0 || len(before) == maxVersions {
 		return
@@ -176,16 +179,16 @@ func startsRuns(changes []state.RunChange, version string) bool {
 		func(c state.RunChange) bool { return c.Version == version && c.Started > 0 && !c.Returned })
 }
 
-// comesBack reports whether the version of a rollout that was given up is at work again. last may be nil.
+// isVersionBack reports whether the version of an abandoned or failed rollout is working again. last may be nil.
 func isVersionBack(d *state.Draft, last *state.Rollout, before, versions []string, changes []state.RunChange) bool {
 	if last == nil || last.End == "" || last.End == state.RolloutComplete || !slices.Contains(versions, last.Version) {
 		return false
 	}
 	if slices.Contains(before, last.Version) {
-		// The whole group was down, or version 219b78f has abandoned a canary after ten minutes.
+		// Either the whole group was down, or release 219b78f abandoned a canary after ten minutes.
 		return startsRuns(changes, last.Version) && (!last.LostAt.IsZero() || len(before) > 1)
 	}
-	// A scheduler's delay before a restart has looked like an undo.
+	// The scheduler's delay before restarting a crashed worker was mistaken for a rollback.
 	return d.Crashes.WorstOnVersion(last.Group, last.Version) != nil ||
 		d.Now.Sub(last.EndedAt) < longestPause && d.NewestLog(last).CrashCount > 0
 }
@@ -200,7 +203,7 @@ func reopenRollout(d *state.Draft, ended *state.Rollout, movedAt time.Time) *sta
 	return &again
 }
 
-// noteEndInRollout keeps the crashes of a rollout of either kind.
+// recordExitInRollout adds a crash to the log of the group's rollout, or withdraws it if the process has come back.
 func recordExitInRollout(d *state.Draft, old *state.Peer, end *state.ProcessEnd) {
 	r := cmp.Or(d.CurrentRollout(old.Group), d.WatchedRollouts.Newest(old.Group))
 	if old.Transient || !r.OnNewVersion(old) {
@@ -242,7 +245,8 @@ func (r Rules) missesHeartbeats(d *state.Draft, group string) bool {
 	return suspension != nil && suspension.Length > interval
 }
 
-// applyVerdict stores what the judge needs to remember, and ends the rollout if its verdict is final.
+// applyVerdict updates the rollout's fields that later verdicts depend on, and ends the rollout if its verdict is
+// final.
 func applyVerdict(d *state.Draft, r *state.Rollout, changes []state.RunChange) {
 	j := newRolloutJudge(&d.State, r, d.NewestLog(r), d.Now)
 	j.heard = d.LastHeard
@@ -263,6 +267,7 @@ func applyVerdict(d *state.Draft, r *state.Rollout, changes []state.RunChange) {
 		endRollout(d, r, state.RolloutComplete, r.MovedAt)
 		return
 	}
+	// After a failover, the workers first need time to reach the new leader.
 	if j.hasWorkers() || j.streak.IsLoop() || d.Now.Before(d.QuietUntil) {
 		return
 	}

@@ -38,16 +38,16 @@ func Gaps(s *state.State, group string, since, now time.Time) []state.WorkGap {
 	return longestGaps(s, group, nil, since, now)
 }
 
-// recentRuns are a subscription's runs, from the open ones back to the first that ended before a time.
+// recentRuns collects a subscription's runs, from the current ones back to the first that ended before a given time.
 type recentRuns struct {
 	runs    []state.Run
 	records int
 	record  string
-	// complete is true once older records are of no interest.
+	// complete is true once enough runs were collected, so that older records can be skipped.
 	complete bool
 }
 
-// longestGaps is Gaps with the runs that end in the present ledger entry.
+// longestGaps is like Gaps, but also takes the runs that end in the current ledger entry, and are not stored yet.
 func longestGaps(
 	s *state.State, group string, unstored []state.RunSet, since, now time.Time,
 ) (longest []state.WorkGap) {
@@ -101,7 +101,7 @@ func (r *recentRuns) add(record string, set *state.RunSet, i int, since time.Tim
 	r.complete = r.complete || set.EndedAt.Before(since) && !timedOut
 }
 
-// longestGapBetween also returns when the last of the runs stopped.
+// longestGapBetween returns the longest time between a subscription's runs, and when the last run stopped.
 func longestGapBetween(runs []state.Run, since, now time.Time) (longest time.Duration, stopped time.Time) {
 	slices.SortFunc(runs, func(a, b state.Run) int { return b.ReadyAt.Compare(a.ReadyAt) })
 	resumed := map[state.Process]time.Time{}

@@ -24,7 +24,8 @@ import (
 //
 //	* or as crashed, if the drain's intent is health_failure
 
-// followRuns records the runs that a change of a peer ends, and sets the starts of those that p has.
+// updateRuns records the runs that end with a change of a watched worker's record, and sets the start times of the runs
+// in p.
 func updateRuns(d *state.Draft, old, p *state.Peer, end *state.ProcessEnd) {
 	if !old.IsWatched() && !p.IsWatched() {
 		return
@@ -133,7 +134,8 @@ func firstDrainOf(d *state.Draft, p *state.Peer, started []string) (first time.T
 	return first
 }
 
-// noteRunChange queues a change for the group's rollout, and for its streak of crashes by version.
+// queueRunChange queues a change of a worker's runs, so that the group's rollout and its crash streak by version are
+// updated.
 func queueRunChange(d *state.Draft, old, p *state.Peer, c *state.RunChange) {
 	if old != nil && old.Transient || p != nil && p.Transient {
 		c.Started = 0

@@ -8,15 +8,15 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// A stall ends when a report disproves it, and a restart proves nothing. So the stall of a subscription that should
-// run outlasts its run, until the next run advances or stalls, or the subscription is paused, removed or unserved.
+// A stall ends only when a report shows progress, and a restart is not progress. So a stall outlives its run until the
+// next run advances or stalls too, or until the subscription is paused, removed or unserved.
 
 // StandsStill reports whether a subscription has a backlog, and has not advanced from the given position.
 func StandsStill(w model.Work, position int64) bool {
 	return w.HasPosition && w.Position == position && w.BehindSeconds > 0
 }
 
-// StallLasts reports whether a subscription's newest report leaves its stall as it is.
+// StallLasts reports whether a subscription's newest report shows that it is still stalled.
 func StallLasts(s *state.Stall, w model.Work) bool {
 	if s.Reports != 0 {
 		return w.Reports == s.Reports
@@ -24,8 +24,8 @@ func StallLasts(s *state.Stall, w model.Work) bool {
 	return StandsStill(w, s.Position)
 }
 
-// StallLingers is StallLasts for a stall of an earlier run. young is true until the present run has had the time to
-// report a position.
+// EarlierStallLasts is like StallLasts, for a stall that began in an earlier run. young is true until the current run
+// has had time to report a position.
 func EarlierStallLasts(s *state.Stall, w model.Work, young bool) bool {
 	if s.Postponed {
 		return true
@@ -33,6 +33,7 @@ func EarlierStallLasts(s *state.Stall, w model.Work, young bool) bool {
 	if s.Reports != 0 {
 		return w.Reports == model.NoReport || StallLasts(s, w)
 	}
+	// A position that counts messages restarts at 0.
 	return !w.HasPosition && young || StallLasts(s, w) || StandsStill(w, 0)
 }
 
@@ -40,7 +41,8 @@ func isRunExpected(x *state.Placement) bool {
 	return x != nil && !x.Retired && x.Pause == nil && !x.Unserved
 }
 
-// EndLingeringStall ends a subscription's stall if no run is expected that could disprove it.
+// EndLingeringStall ends a stall from an earlier run if no further run is expected, because then nothing else would end
+// it.
 func EndLingeringStall(d *state.Draft, group, sub string) {
 	if d.Stalls.Len() == 0 {
 		return
@@ -73,7 +75,7 @@ func MarkStalled(d *state.Draft, s *state.Stall, behindSeconds float64) {
 	beginStall(d, s, reason, behindSeconds)
 }
 
-// MarkPostponed records that a step has failed at a time, and is not tried again for long.
+// MarkPostponed records a stall for a step that has failed, and whose next attempt is far in the future.
 func MarkPostponed(d *state.Draft, x *state.Placement, failedAt time.Time) {
 	if isRunExpected(x) && !d.Stalls.Any(x.Group, x.Subscription) {
 		beginStall(d, &state.Stall{
@@ -124,8 +126,8 @@ func EndStall(d *state.Draft, s *state.Stall) {
 	})
 }
 
-// UpdateStalls ends the stalls of the subscriptions that a peer no longer runs, or lets them linger. p is nil if the
-// peer was removed.
+// UpdateStalls handles the stalls of the subscriptions that a peer no longer runs. A stall is kept for the next run if
+// one is expected, and ends otherwise. p is nil if the peer was removed.
 func UpdateStalls(d *state.Draft, name string, p *state.Peer) {
 	var left []*state.Stall
 	for _, s := range d.Stalls.All(name) {

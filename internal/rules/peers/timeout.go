@@ -22,7 +22,7 @@ func (r Rules) knownTimeout(p *state.Peer) time.Duration {
 	return cmp.Or(p.KnownTimeout, r.With(p.Group, model.TeamSettings{}).HeartbeatTimeout)
 }
 
-// LearnsTimeout reports whether a heartbeat would change what the peer is known to know of its timeout.
+// TimeoutNeedsUpdate reports whether a heartbeat would change the record of which timeout the worker has been told.
 func (r Rules) TimeoutNeedsUpdate(p *state.Peer, hb *model.Heartbeat) bool {
 	timeout := r.Timeout(p.Group)
 	if next := p.NextTimeout; next != nil {
@@ -31,7 +31,8 @@ func (r Rules) TimeoutNeedsUpdate(p *state.Peer, hb *model.Heartbeat) bool {
 	return r.knownTimeout(p) != timeout
 }
 
-// noteTimeout records the timeout that the reply to a heartbeat gives. A new peer knows no earlier one.
+// recordToldTimeout records the timeout that the response to a heartbeat tells the worker. A shorter timeout applies to
+// a placed worker only once it has acknowledged that response.
 func (r Rules) recordToldTimeout(d *state.Draft, p *state.Peer, hb *model.Heartbeat, told time.Duration) {
 	next := p.NextTimeout
 	switch {

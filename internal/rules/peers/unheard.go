@@ -7,21 +7,22 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// A worker that the service cannot hear looks dead, or for ever healthy. These records let readers say why. Neither
-// counts as a heartbeat, or changes a timeout.
+// A worker whose messages are rejected looks dead, and one whose bus is down looks healthy for ever. The records in
+// this file let the API and the dashboard explain that. They never count as a heartbeat, or change a timeout.
 
 const (
-	// RefusalKeptFor is how long a refusal outlasts the heartbeat timeout that follows it. It covers the alarm that the
-	// timeout causes.
+	// RefusalKeptFor is how long the record of a rejected message is kept after the heartbeat timeout that follows it.
+	// That is long enough to explain the alarm that the timeout causes.
 	RefusalKeptFor = 5 * time.Minute
-	// refreshRefusalAfter limits the writes for a worker that repeats its mistake.
+	// refreshRefusalAfter is how often the record is rewritten if a worker keeps sending the same invalid message.
 	refreshRefusalAfter = time.Minute
-	// maxUnlisted limits a group's refusals of workers without a record, because each start may have a new id.
+	// maxUnlisted limits a group's records of rejected messages from unknown workers, because each restart may use a
+	// new id.
 	maxUnlisted = 8
 )
 
-// IsNewRefusal reports whether NoteRefusal would write a record. A group without workers or subscriptions gets none, so
-// refused messages cannot create groups.
+// IsNewRefusal reports whether RecordRefusal would write a record. A group without workers or subscriptions gets none,
+// so refused messages cannot create groups.
 func IsNewRefusal(s *state.State, now time.Time, r *model.MessageError) bool {
 	k := model.PeerKey{Group: r.Group, InstanceID: r.InstanceID}
 	if old := s.Refusals.Of(k, r.Message); old != nil {
@@ -31,7 +32,7 @@ func IsNewRefusal(s *state.State, now time.Time, r *model.MessageError) bool {
 		s.HasGroup(k.Group) && s.Refusals.Unlisted(k.Group).Len < maxUnlisted
 }
 
-// NoteRefusal remembers why a worker's message was refused.
+// RecordRefusal remembers why a worker's message was refused.
 func (r Rules) RecordRefusal(d *state.Draft, refused *model.MessageError) {
 	if !IsNewRefusal(&d.State, d.Now, refused) {
 		return
@@ -57,7 +58,7 @@ func ForgetRefusals(d *state.Draft) {
 	}
 }
 
-// NoteBus records whether the bus is unavailable.
+// RecordBusOutage records whether the bus is unavailable.
 func RecordBusOutage(d *state.Draft, down bool) {
 	switch recorded := d.BusOutages.Current() != nil; {
 	case down && !recorded:

@@ -9,9 +9,9 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// WhyNotComplete returns a phrase for what keeps a version from being complete in a watched group, or "". It leaves
-// other versions' workers to the caller. Each worker's heartbeats must have lasted, because one that crashes at its
-// start counts as healthy until its timeout. heard returns when a worker's newest heartbeat arrived.
+// WhyNotComplete says what a version's rollout in a watched group is still waiting for, or returns "". The caller
+// checks for workers of other versions. Each worker must have sent heartbeats for a while, because one that crashes at
+// its start counts as healthy until its timeout. heard returns when a worker's newest heartbeat arrived.
 func WhyNotComplete(s *state.State, group, version string, heard func(*state.Peer) time.Time) string {
 	if s.Tally(group).Total() == 0 { // a sidecar may have started before the first worker
 		return "a worker that reports a subscription"
@@ -43,7 +43,8 @@ func WhyNotComplete(s *state.State, group, version string, heard func(*state.Pee
 	return ""
 }
 
-// firstCause is an orphan's cause. That changes to dropped if its peer returns without it.
+// originalCause returns the cause that an orphan had when it was created. The current cause changes to "dropped" if the
+// peer returns without the subscription.
 func originalCause(o state.OrphanRef) model.Status {
 	if a := o.Absence(); a != nil {
 		return a.Status

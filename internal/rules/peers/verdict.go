@@ -28,19 +28,20 @@ import (
 //	otherwise                                                                progressing  well
 
 const (
-	// OnHoldAfter is the time without a move after which a rollout of either kind is on hold.
+	// OnHoldAfter is how long a rollout must have made no progress to count as on hold.
 	OnHoldAfter = 2 * time.Minute
-	// parkedAfter is the time on hold after which a rollout is no longer news.
+	// parkedAfter is how long a rollout must be on hold before it leaves the overview and the page's headline.
 	parkedAfter = time.Hour
 )
 
-// JudgeRollout returns the state of a stored rollout. A current one is never complete, because the rules end it then.
+// JudgeRollout returns the verdict on a stored rollout. It is never "complete" for a current rollout, because the rules
+// end a rollout as soon as it completes.
 func JudgeRollout(s *state.State, r *state.Rollout, now time.Time) model.Judgement {
 	return newRolloutJudge(s, r, s.LogOf(r), now).verdict()
 }
 
-// JudgeVersion is JudgeRollout for a version's current rollout. Without one, it judges the workers as they are now, so
-// that a version can be deployed again. heard returns when a worker's newest heartbeat arrived.
+// JudgeVersion returns the verdict on a version's current rollout. If there is none, it judges the workers as they are
+// now, so that the same version can be deployed again. heard returns when a worker's newest heartbeat arrived.
 func JudgeVersion(
 	s *state.State, group, version string, now time.Time, heard func(*state.Peer) time.Time,
 ) model.Judgement {
@@ -53,19 +54,20 @@ func JudgeVersion(
 	return j.verdict()
 }
 
-// judge has the evidence about a rollout. Its Number is 0 if the version has no record of one.
+// rolloutJudge has the facts from which a rollout's verdict is computed. Its Number is 0 if the version has no stored
+// rollout.
 type rolloutJudge struct {
 	*state.Rollout
 
 	s   *state.State
 	now time.Time
-	// heard is nil if there is no evidence that workers have lasted.
+	// heard returns when a worker's newest heartbeat arrived. If it is nil, the verdict cannot be "complete".
 	heard func(*state.Peer) time.Time
-	// streak is the version's worst, or nil.
+	// streak is the most severe crash streak on the new version, or nil.
 	streak *state.CrashStreak
 	// crashedAt is the version's last crash, and failedStartAt the last one of a short-lived process.
 	crashedAt, failedStartAt time.Time
-	// runsAgain is true at the moment at which the version starts work after it has had no worker.
+	// runsAgain is true if the version has just started work after having had no worker, as a job does.
 	runsAgain bool
 }
 
@@ -132,7 +134,7 @@ func JudgeEnded(r *state.Rollout) model.Judgement {
 	return model.Judgement{Verdict: model.Verdict(r.End), Subject: SubjectOf(r), Phrase: phrase, Detail: r.Left}
 }
 
-// SubjectOf names a rollout of either kind at the beginning of a sentence.
+// SubjectOf returns the name of a rollout as the subject of a sentence, such as "the rollout of v2".
 func SubjectOf(r *state.Rollout) string {
 	switch {
 	case r.Version == "":
@@ -143,7 +145,7 @@ func SubjectOf(r *state.Rollout) string {
 	return "the rollout of " + r.Version
 }
 
-// hasWorkers includes jobs, because a group may have nothing else.
+// hasWorkers reports whether the version has any worker. Jobs count too, because a group may have nothing else.
 func (j *rolloutJudge) hasWorkers() bool {
 	return j.s.Peers.CountWatched(j.Group, j.Version) > 0 || j.s.Peers.CountRunsOn(j.Group, j.Version) > 0
 }
@@ -155,8 +157,8 @@ func othersWork(s *state.State, group, version string, since time.Time) bool {
 	})
 }
 
-// isTakenBack reports whether other versions do all work for good. While a crashed worker may be waiting for its
-// restart, only a worker that has begun to work since the crash shows that.
+// isRolledBack reports whether other versions have taken over all work for good. While a crashed worker may be waiting
+// for its restart, that requires a worker that has begun to work since the crash.
 func (j *rolloutJudge) isRolledBack() bool {
 	var since time.Time
 	if j.streak.IsOpen() {
@@ -165,8 +167,9 @@ func (j *rolloutJudge) isRolledBack() bool {
 	return !j.hasWorkers() && j.s.Tally(j.Group).Missing() == 0 && othersWork(j.s, j.Group, j.Version, since)
 }
 
-// isComplete waits after the last old worker, because its successor may not have started yet. A job never lasts, so
-// its second run without a crash is the proof.
+// isComplete reports whether all work runs stably on the new version. It waits a little after the last old worker has
+// left, because its successor may not have started yet. A job never runs for long, so its second run without a crash
+// counts instead.
 func (j *rolloutJudge) isComplete() bool {
 	if j.heard == nil || othersWork(j.s, j.Group, j.Version, time.Time{}) {
 		return false

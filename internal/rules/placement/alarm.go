@@ -37,7 +37,7 @@ func (o *placementUpdate) updateAlarm(events *eventBatch) {
 	case !o.Unserved:
 		o.DownSince = cmp.Or(o.DownSince, o.d.Now.UTC())
 		due := model.Later(o.alarmAt(starting), o.d.QuietUntil)
-		// A retry that runs may be the end of an outage. If it is not, its failure raises the alarm.
+		// A running retry may mean that the outage is over. If it is not, the retry's failure raises the alarm.
 		runsAgain := o.Phase == model.PhaseServing || finishes
 		if !runsAgain && !o.waitsUntil(due, "The alarm subscription.unserved is raised, unless it runs by then.") {
 			o.Unserved = true
@@ -52,14 +52,16 @@ func isProgress(s *state.State, x *state.Placement, old, c *state.Checkpoint) bo
 	if step := c.Step(); step != nil {
 		return step.Succeeded > 0
 	}
-	// A step of version c0572bf sends no results. It has a period, or its first heartbeat has called it unproved.
+	// A step handler of release c0572bf reports no results. It can be recognised by its period, or because its
+	// heartbeat lists the subscription as unproved.
 	owner := s.Peers.LookUp(x.Group, x.Last)
 	isLoop := c.SteppedAt.IsZero() && x.Phase == model.PhaseServing && owner.Placed() &&
 		!slices.Contains(owner.Placement.Unproved, x.Subscription)
 	return isLoop && c.Value != cmp.Or(old, &state.Checkpoint{}).Value
 }
 
-// noteProgress restarts the wait for the alarm. It also resets the backoff, which would grow beyond alert_after.
+// recordProgress restarts the wait for the alarm after a failing subscription has made progress. It also resets the
+// backoff, which would otherwise grow beyond alert_after.
 func recordProgress(d *state.Draft, name string) {
 	x := *d.Placements.Get(name)
 	x.ProgressToken = x.Token
@@ -101,7 +103,8 @@ func StopDeadline(s *state.State, x *state.Placement) time.Time {
 	return time.Time{}
 }
 
-// excuseStop takes the time for which a stop was not late out of the subscription's downtime. The stop has just ended.
+// excludeStopFromDowntime is called when a stop has ended. It moves DownSince forward, so that the time which the stop
+// took within its announced deadline does not count as downtime.
 func (o *placementUpdate) excludeStopFromDowntime() {
 	if deadline := StopDeadline(&o.d.State, o.Placement); !deadline.IsZero() && !o.Unserved {
 		o.DownSince = model.Later(o.DownSince, model.Earlier(deadline, o.d.Now)).UTC()
@@ -146,8 +149,8 @@ func Obstacle(s *state.State, x *state.Placement) string {
 	return "no_worker"
 }
 
-// batch merges consecutive events of the same kind, so that a thousand subscriptions do not cause a thousand webhook
-// calls.
+// eventBatch merges consecutive events of the same kind, so that a thousand subscriptions do not cause a thousand
+// webhook calls.
 type eventBatch []batchedEvent
 
 type batchedEvent struct {
@@ -167,7 +170,7 @@ func (b *eventBatch) add(k model.SubscriptionKey, kind model.EventType, reason s
 	}})
 }
 
-// This method emits the batched events, oldest first. The parameter keep says how many of the newest events stay in the
+// emit emits the batched events, oldest first. The parameter keep says how many of the newest events stay in the
 // batch, where they can still grow.
 func (b *eventBatch) emit(d *state.Draft, keep int) {
 	for len(*b) > keep {

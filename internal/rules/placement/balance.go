@@ -7,11 +7,12 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// Balancing moves a subscription only if its receiver then stays below the load that the giver had: see maxWeight.
-// Each such move lowers the sum of the squared loads. So while the weights stay the same, balancing comes to an end.
+// Rebalancing moves a subscription only if the receiving worker ends up with less load than the giving worker had: see
+// maxWeight. Each such move lowers the sum of the squared loads, so rebalancing always terminates unless the weights
+// change.
 
-// balance moves one subscription away from a group's most loaded worker that has one to give. Each move is an
-// experiment: see noteSetback.
+// balance moves one subscription away from the most loaded worker of a group that has one to give. If the subscription
+// then fails, its new worker gets a setback: see recordSetback.
 func balance(d *state.Draft, group string, immovable map[string]bool) {
 	if words, until := choice.BalanceWait(&d.State, d.Now, group); words != "" {
 		d.EnqueueGroupAt(group, until)
@@ -32,7 +33,8 @@ func balance(d *state.Draft, group string, immovable map[string]bool) {
 	}
 }
 
-// noteSetback makes a worker wait longer for its next elective move, if a bad run came from one.
+// recordSetback makes rebalancing avoid a worker for longer, if a run that was moved there only to improve the spread
+// has failed.
 func (o *placementUpdate) recordSetback(run *state.Run, reason state.Reason) {
 	old := o.peer(run.ID)
 	if old == nil || !reason.IsOptional() {
@@ -45,8 +47,9 @@ func (o *placementUpdate) recordSetback(run *state.Run, reason state.Reason) {
 	}
 }
 
-// slackPercent is the gap between two workers that a group with weights tolerates, as a part of the mean load. A lower
-// one moves more on noise, and a higher one leaves the busiest worker busier.
+// slackPercent is the difference in load between two workers that a group with weights tolerates, as a percentage of
+// the mean load. A lower value causes needless moves when weights fluctuate, and a higher one leaves the load more
+// uneven.
 const slackPercent = 28
 
 // maxWeight returns the largest weight that may move between two workers with the given loads. It may be negative.
@@ -109,8 +112,9 @@ func findMoveFrom(d *state.Draft, from *state.Peer, least int) (*state.Placement
 	return nil, nil
 }
 
-// workingOn returns the subscriptions that work on a worker and stay there, and their load. Balancing sees no others:
-// a failing one comes and goes with each retry, and would move a healthy one each time.
+// stableSubscriptionsOn returns the subscriptions that run healthily on a worker and are not about to move, and their
+// total load. Rebalancing ignores the failing ones, because each of their retries would otherwise displace a healthy
+// subscription.
 func stableSubscriptionsOn(d *state.Draft, p *state.Peer) (working []*state.Placement, load int) {
 	for x := range d.Placements.ServedBy(p.Group, p.ID) {
 		if x.Preparation == nil {
@@ -144,7 +148,8 @@ func chooseSurplus(d *state.Draft, owned []*state.Placement, fromLoad int, to *s
 	maxLead := leadOf(chosen)
 	for _, x := range owned[1:] {
 		lead := leadOf(x)
-		// Prefer the weight that evens the loads best, and then the kind of which the giver has most.
+		// Prefer the weight that evens the loads best, and then the kind of subscription of which the source worker has
+		// most.
 		better := gapAfter(x) < gapAfter(chosen) || gapAfter(x) == gapAfter(chosen) && lead > maxLead
 		if better && x.Weight() <= heaviest && newChoice(d, x, choice.ToBalance).Allows(to) {
 			chosen = x

@@ -17,10 +17,11 @@ import (
 //	subscription.unsaved  alert_after after a limit has         when a save is stored, or the subscription is
 //	                      refused a save                        paused, is retired, or has a new run and room
 
-// rewoundFor is how long a rewind asks for a decision. By then, most subscriptions have repeated their work.
+// rewoundFor is how long the alarm subscription.rewound stays open without a decision. By then, most subscriptions have
+// repeated the lost work.
 const rewoundFor = time.Hour
 
-// namesInEvent keeps an event of the longest names within a ledger entry's record.
+// namesInEvent limits the subscriptions in one event, so that it fits into a ledger entry even with the longest names.
 const namesInEvent = 200
 
 func scheduleRewoundAlarm(d *state.Draft, f *state.FormerCheckpoint) {
@@ -45,7 +46,7 @@ func scheduleUnsavedAlarm(d *state.Draft, x *state.Placement, refusal error) {
 	}
 }
 
-// followUnsaved ends that alarm if the subscription has nothing more to lose.
+// updateUnsavedAlarm ends the alarm subscription.unsaved once the subscription has no unsaved progress left to lose.
 func (o *placementUpdate) updateUnsavedAlarm() {
 	a := o.d.CheckpointAlarms.Of(o.Name(), model.EventSubscriptionUnsaved)
 	switch {
@@ -60,7 +61,8 @@ func (o *placementUpdate) updateUnsavedAlarm() {
 	}
 }
 
-// endCheckpointAlarm leaves the event to AnnounceCheckpointAlarms, which merges many into one.
+// endCheckpointAlarm schedules the end of an alarm. AnnounceCheckpointAlarms emits the event, so that many ends can
+// share one.
 func endCheckpointAlarm(d *state.Draft, name string, kind model.EventType, reason string) {
 	switch a := d.CheckpointAlarms.Of(name, kind); {
 	case a == nil:
@@ -74,8 +76,8 @@ func endCheckpointAlarm(d *state.Draft, name string, kind model.EventType, reaso
 	}
 }
 
-// AcceptRewinds ends the alarms of subscriptions that shall go on from their older values. It returns those that did
-// not fit into the ledger entry.
+// AcceptRewinds ends the alarm subscription.rewound for subscriptions that are to continue from their older
+// checkpoints. It returns those that did not fit into the ledger entry.
 func AcceptRewinds(d *state.Draft, group string, subs []string) (rest []string) {
 	for i, sub := range subs {
 		if i > 0 && d.HalfFull() {

@@ -7,7 +7,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// choose begins a choice whose effort counts towards the ledger entry's budget.
+// newChoice returns a Choice whose comparisons count towards the ledger entry's budget.
 func newChoice(d *state.Draft, x *state.Placement, purpose choice.Purpose) *choice.Choice {
 	c := choice.For(&d.State, d.Now, x, purpose)
 	c.Comparisons = &d.Comparisons
@@ -18,7 +18,8 @@ func (o *placementUpdate) newChoice(purpose choice.Purpose) *choice.Choice {
 	return newChoice(o.d, o.Placement, purpose)
 }
 
-// best returns the best worker. If there is none, the subscription is evaluated again when an objection lapses.
+// bestWorker returns the best worker for the subscription. If there is none, it schedules another evaluation for when
+// an objection expires.
 func (o *placementUpdate) bestWorker(purpose choice.Purpose) *state.Peer {
 	c := o.newChoice(purpose)
 	if to := c.Best(); to != nil {
@@ -29,7 +30,7 @@ func (o *placementUpdate) bestWorker(purpose choice.Purpose) *state.Peer {
 	return nil
 }
 
-// noteChoice notes why a worker, which may be nil, is about to get the subscription.
+// recordChoice remembers why a worker is about to get the subscription, and returns that worker. It may be nil.
 func (o *placementUpdate) recordChoice(to *state.Peer, reason state.Reason) *state.Peer {
 	if to != nil {
 		o.chosen = to.ID
@@ -48,7 +49,8 @@ func (o *placementUpdate) setNext(id string) {
 	o.Next = id
 }
 
-// bestInGroup returns the best worker, and checks the group again when an objection lapses.
+// bestInGroup returns the best worker for a subscription, and schedules a check of the group for when an objection
+// expires.
 func bestInGroup(d *state.Draft, x *state.Placement, purpose choice.Purpose) *state.Peer {
 	c := newChoice(d, x, purpose)
 	to := c.Best()

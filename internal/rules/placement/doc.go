@@ -6,7 +6,7 @@
 //   - A subscription passes through free between two owners. So two workers never have it in their lists at once.
 //   - Each grant has a fencing token above all earlier ones, also those of claims.
 //   - A stop counts only if the owner has seen the order to stop.
-//   - Whatever holds a subscription back has words, and if possible an end. Explain prints them.
+//   - Every reason for which a subscription waits has a description, and if possible an end time. Explain prints them.
 //   - Evaluating a record again changes nothing, unless its inputs or the time have changed.
 //
 // # A subscription's phase
@@ -22,7 +22,7 @@
 //	owned*     stopping   the owner refuses it or can no longer serve it, or it is paused or rebalanced
 //	owned*     stopping   its member is removed, or gets another config: see member.go
 //	owned*     stopping   an operator moves it, or cordons its owner: see move.go and cordon.go
-//	serving    stopping   it tries a new version again: see marks.go
+//	serving    stopping   it tries a new version again: see new_version.go
 //	serving    stopping   its successor has prepared it: see prepare.go
 //	owned*     stopping   the owner drains, and a successor is available or none is needed
 //	owned*     stopping   the owner has drained for 3 s, and no healthy worker can serve the subscription
@@ -41,5 +41,5 @@
 //	** lost: it finished, turned stale, restarted, was removed, or no longer sends can_serve
 //
 // Smaller tables stand at the top of their files: step.go, prepare.go, rollout.go and restore.go. The package failures
-// has those of streaks and marks.
+// has those of failure streaks and of failures on a new version.
 package placement

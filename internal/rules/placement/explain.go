@@ -10,17 +10,18 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// Explanation is a decision of the rules, run again.
+// Explanation says why a subscription is where it is, and what happens next. It is computed by running the rules on a
+// scratch copy.
 type Explanation struct {
 	// Summary says why a subscription is where it is, or why balancing moves nothing.
 	Summary string
 	// Workers are in the order in which they would get the work.
 	Workers []choice.WorkerRanking
-	// Next has the earliest step first, and those without a time last.
+	// Next lists what will happen, the earliest first. Items without a time come last.
 	Next []UpcomingStep
 }
 
-// Explain evaluates a subscription once. It changes d, which must be a scratch copy.
+// Explain evaluates a subscription, and explains the result. It changes d, which must be a scratch copy.
 func (r Rules) Explain(d *state.Draft, k model.SubscriptionKey) (Explanation, error) {
 	x := placementOf(d, k.Group, k.Subscription)
 	if x == nil {

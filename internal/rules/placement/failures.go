@@ -31,6 +31,8 @@ func (o *placementUpdate) crash(p *state.Peer) {
 	o.setRunEnd(model.RunCrashed, cause)
 	run := o.recordRun(model.Later(p.LastSeen, p.DisconnectedAt))
 	if o.Phase == model.PhaseStarting && o.r.diedBy(p).Before(o.Since) {
+		// It was already dead at the grant: workers that die together time out one by one, and meanwhile get each
+		// other's work.
 		return
 	}
 	o.addBadRun(&run)
@@ -54,7 +56,8 @@ func (o *placementUpdate) neighbours(at time.Time) iter.Seq[failures.Neighbour] 
 	}
 }
 
-// heldBefore looks at the workers at the first crash of a series. Later crashes inherit its number.
+// loadBeforeCrashes returns the most subscriptions that a worker ran at the first of a series of crashes. Later crashes
+// reuse that number.
 func (o *placementUpdate) loadBeforeCrashes(crash *failures.BadRun) int {
 	held, found := o.d.Placements.HeldBefore(o.Group, o.d.Now.Add(-failures.LoopWindow))
 	if found || crash.Lasted < failures.MinHealthyRun {
@@ -67,7 +70,8 @@ func (o *placementUpdate) loadBeforeCrashes(crash *failures.BadRun) int {
 	return held
 }
 
-// diedBy returns by when a crashed worker was dead: its connection had closed, or its next heartbeat was overdue.
+// diedBy returns the latest time at which a crashed worker can have died: when its connection closed, or when its next
+// heartbeat was overdue.
 func (r Rules) diedBy(p *state.Peer) time.Time {
 	overdue := p.LastSeen.Add(r.Timeout(p.Group) / 2)
 	if p.DisconnectedAt.Before(p.LastSeen) {
@@ -81,7 +85,8 @@ func (o *placementUpdate) endBackoff() {
 	o.NotBefore = time.Time{}
 }
 
-// endBackoffEarly ends a wait or a rest if a worker of an untried version can take the subscription, as after an undo.
+// endBackoffEarly ends a retry delay or a quarantine if the subscription can move to a version on which it has not
+// failed, as after a rollback.
 func (o *placementUpdate) endBackoffEarly() {
 	if o.Streak == 0 || !o.BacksOff() {
 		return
@@ -92,8 +97,9 @@ func (o *placementUpdate) endBackoffEarly() {
 	}
 }
 
-// wakeIfOutageEnded spares the others the wait for a serving retry's proof. Among many retries some last by chance, so
-// this one counts only if nothing in the group has failed since its start.
+// retryOthersIfOutageEnded lets other failing subscriptions retry early once this one's retry has run for a moment.
+// Among many retries, some last by chance, so this counts only if nothing in the group has failed since the retry
+// began.
 func (o *placementUpdate) retryOthersIfOutageEnded() {
 	if o.SignAt.IsZero() || o.waitsUntil(o.SignAt, housekeeping) {
 		return
@@ -106,8 +112,8 @@ func (o *placementUpdate) retryOthersIfOutageEnded() {
 	}
 }
 
-// wakeAfterRecoveries shortens the waits of the subscriptions whose streaks began together with one that works again.
-// It returns false if the work must continue in the next ledger entry.
+// retryAfterRecoveries shortens the retry delays of the subscriptions that began to fail together with one that works
+// again. It returns false if the work must continue in the next ledger entry.
 func retryAfterRecoveries(d *state.Draft) (done bool) {
 	for group, onset := range d.Recoveries() {
 		from, to := onset.Add(-failures.SameCauseWindow), onset.Add(failures.SameCauseWindow)
@@ -124,8 +130,8 @@ func retryAfterRecoveries(d *state.Draft) (done bool) {
 	return true
 }
 
-// acquitAfterTrials lets the waiting suspects of each ended trial run. It returns false if the work must continue in
-// the next ledger entry.
+// clearSuspectsAfterTrials lets the waiting crash suspects run again, in each group whose search for a culprit has
+// ended. It returns false if the work must continue in the next ledger entry.
 func clearSuspectsAfterTrials(d *state.Draft) (done bool) {
 	for group := range d.EndedTrials() {
 		for old := d.Placements.NextToAcquit(group); old != nil; old = d.Placements.NextToAcquit(group) {

@@ -126,7 +126,8 @@ func leftAt(p *state.Peer) time.Time {
 	return p.DisconnectedAt
 }
 
-// maxAtOnce counts a worker and its replacement under a new id as one.
+// maxAtOnce returns the highest number of workers that ran at the same time. So a worker and its replacement under a
+// new id count as one.
 func maxAtOnce(joins, leaves []time.Time) (limit int) {
 	slices.SortFunc(joins, time.Time.Compare)
 	slices.SortFunc(leaves, time.Time.Compare)
@@ -137,8 +138,8 @@ func maxAtOnce(joins, leaves []time.Time) (limit int) {
 	return limit
 }
 
-// awaitUnknownWorkers holds back the names that no worker has reported, until each worker that was running at the given
-// time has sent a heartbeat, or counts as stopped.
+// awaitUnknownWorkers postpones the placement of subscriptions that no worker has reported, until every worker that was
+// running at the given time has either sent a heartbeat or timed out.
 func (r Rules) awaitUnknownWorkers(d *state.Draft, f *state.Fleet, since time.Time) {
 	if until := since.Add(r.silenceBeforeStop(d, f.Group)).UTC(); d.Now.Before(until) {
 		f.GatherUntil = model.Later(f.GatherUntil, until)

@@ -8,8 +8,9 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// A subscription keeps the newest former value for each cause of a loss, and a few earlier ones. Only an operator
-// brings one back, or keep_removed: the service cannot know whether the users' own data has gone back too.
+// When a checkpoint is replaced or lost, its previous value is kept: the newest for each cause, and a few earlier ones.
+// Only an operator or keep_removed restores one, because the service cannot know whether the users' own data was rolled
+// back too.
 //
 //	cause     the value
 //	--------  -------------------------------------------------------------------
@@ -19,7 +20,7 @@ import (
 //	restore   the newest that the replaced store or a worker had: see former_restore.go
 //	rollout   the one that the last new version has started from
 
-// maxFormers limits the former values of a group.
+// maxFormers limits how many previous checkpoint values a group keeps.
 const maxFormers = 2 * maxNames
 
 func formerOf(c *state.Checkpoint, cause model.FormerCause) *state.FormerCheckpoint {
@@ -60,7 +61,7 @@ func putFormer(d *state.Draft, f *state.FormerCheckpoint) {
 	}
 }
 
-// keepRemoved turns the checkpoint of a removed member into a former value.
+// archiveRemovedCheckpoint deletes the checkpoint of a removed member, and keeps its value so that it can be restored.
 func archiveRemovedCheckpoint(d *state.Draft, name string) {
 	group, sub := state.SplitName(name)
 	c := cmp.Or(d.Checkpoints.Get(name), &state.Checkpoint{Group: group, Subscription: sub})
@@ -73,7 +74,7 @@ func archiveRemovedCheckpoint(d *state.Draft, name string) {
 	d.PutCheckpoint(name, nil)
 }
 
-// returnRemoved lets a member that is added again within keep_removed go on where it was.
+// restoreRemovedCheckpoint restores the checkpoint and the pause of a member that is added again within keep_removed.
 func restoreRemovedCheckpoint(d *state.Draft, name string) {
 	f := d.Formers.Of(name, model.LostByRemoval)
 	if f == nil || f.PassedOver {
@@ -107,7 +108,8 @@ func restorePause(d *state.Draft, f *state.FormerCheckpoint) {
 	}
 }
 
-// keepBeforeRollout keeps the value that a new version has started from. The first save of a run, c, replaces old.
+// archiveBeforeRollout keeps the checkpoint value that a new version started from, so that a rollback can restore it. c
+// is the run's first save, which replaces old.
 func archiveBeforeRollout(d *state.Draft, x *state.Placement, old, c *state.Checkpoint) {
 	r := d.Rollouts.LastForward(x.Group)
 	if r == nil || r.Number == c.Rollout || !r.Includes(x.Run.Version, x.Run.StartedAt) {
@@ -115,7 +117,8 @@ func archiveBeforeRollout(d *state.Draft, x *state.Placement, old, c *state.Chec
 	}
 	c.Rollout = r.Number
 	old = cmp.Or(old, &state.Checkpoint{Group: x.Group, Subscription: x.Subscription})
-	// A released leader does not set c.Rollout. A worker's value from after the rollout's end is the new version's own.
+	// Older releases do not set c.Rollout. A value that a worker saved after the rollout's end was written by the new
+	// version itself.
 	isOwn := old.SavedBy != "" && !r.EndedAt.IsZero() && old.SavedAt.After(r.EndedAt)
 	if hasOldVersion := len(r.From) > 0 || r.Unlabelled(); !isOwn && (old.Value != "" || hasOldVersion) {
 		f := formerOf(old, model.LostByRollout)
@@ -151,7 +154,8 @@ func (r Rules) Undo(
 	return changed, nil, nil
 }
 
-// ForgetFormers deletes the former values that are too old, and the oldest ones of a group without memory.
+// ForgetFormers deletes the previous checkpoint values that have expired, and the oldest ones of a group that is short
+// of memory.
 func (r Rules) ForgetFormers(d *state.Draft) {
 	if d.Formers.Len()+d.EarlierFormers.Len() == 0 {
 		return

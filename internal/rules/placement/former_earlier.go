@@ -8,13 +8,13 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// A person tries a wrong command again, and a job repeats it every night. The good value is then the one from before
-// the first of that series.
+// A checkpoint is often replaced several times by the same mistake, as when a person repeats a wrong command, or a job
+// runs it every night. The value worth keeping is then the one from before the first replacement.
 const (
 	// A subscription keeps maxEarlier values for each cause, which always include the newestKept.
 	maxEarlier = 5
 	newestKept = 2
-	// sameSeries is the longest time between two losses of a series.
+	// sameSeries is the longest time between two replacements that count as the same series.
 	sameSeries = 26 * time.Hour
 )
 
@@ -26,6 +26,7 @@ func archiveSuperseded(d *state.Draft, f state.FormerCheckpoint) {
 	if outdated := setAsideValueOfRun(&d.State, &f); outdated != nil {
 		d.DeleteFormer(outdated)
 	}
+	// All writes of one ledger entry have the same time, but the keys must differ.
 	for d.EarlierFormers.Get(f.Name()) != nil {
 		f.LostAt = f.LostAt.Add(time.Nanosecond)
 	}
@@ -49,8 +50,8 @@ func leastUseful(oldestFirst []*state.FormerCheckpoint) *state.FormerCheckpoint 
 	return oldestFirst[0]
 }
 
-// adoptFormer stores a former value from another store, unless this one has it already. It leaves out a rollout's,
-// because that rollout is not this store's.
+// importFormer stores a previous checkpoint value from another store, unless this store has it already. It skips values
+// that were kept for a rollout, because this store does not know that rollout.
 func importFormer(d *state.Draft, f state.FormerCheckpoint) {
 	for known := range d.AllFormers(f.Group, f.Subscription) {
 		if known.Cause == f.Cause && known.Value == f.Value && known.LostAt.Sub(f.LostAt).Abs() < time.Second {

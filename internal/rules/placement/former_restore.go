@@ -9,8 +9,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// A restore takes checkpoints back. Their newest values are in the store that it replaces, and in the workers that
-// still run. Either raises subscription.rewound.
+// Restoring a backup rolls checkpoints back. Their newest values are still in the store that is being replaced, and in
+// the running workers. Finding one in either place raises subscription.rewound.
 //
 // But a value that was saved later is not always the right one. After a start on an empty or a wrong store, handlers
 // begin again, at the first event or at the newest. Such a value is set aside as an earlier one:
@@ -28,6 +28,7 @@ func KeepReplaced(backup, replaced map[string][]byte, now time.Time) map[string]
 	d.Open(now)
 	for f := range old.AllFormers() {
 		kept := *f
+		// Do not restore it automatically, which would skip work if the users' own data was rolled back too.
 		kept.PassedOver = true
 		importFormer(d, kept)
 	}
@@ -49,7 +50,8 @@ func KeepReplaced(backup, replaced map[string][]byte, now time.Time) map[string]
 	return d.Close()
 }
 
-// offerAgain keeps the rewinds open that the replaced store had itself, and returns their subscriptions.
+// carryOverRewinds reopens the subscription.rewound alarms that were still open in the replaced store, and returns
+// their subscriptions.
 func carryOverRewinds(d *state.Draft, old *state.State) map[string]bool {
 	offered := map[string]bool{}
 	for _, a := range old.CheckpointAlarms.All() {
@@ -68,7 +70,7 @@ func carryOverRewinds(d *state.Draft, old *state.State) map[string]bool {
 	return offered
 }
 
-// setAside returns the earlier value that a restore has kept of a run, or nil.
+// setAsideValueOfRun returns the superseded checkpoint value that a restore has kept for the same run as f, or nil.
 func setAsideValueOfRun(s *state.State, f *state.FormerCheckpoint) *state.FormerCheckpoint {
 	for _, earlier := range s.EarlierFormers.All(f.Group, f.Subscription, string(f.Cause)) {
 		if f.Cause == model.LostByRestore && f.Token != 0 && earlier.Token == f.Token {
@@ -78,8 +80,9 @@ func setAsideValueOfRun(s *state.State, f *state.FormerCheckpoint) *state.Former
 	return nil
 }
 
-// keepIfRestored keeps a refused value that is newer than the stored one, if the store has voided its token or has
-// never issued it.
+// keepIfRestored keeps the value of a rejected save if the rejection is due to a restore, so that an operator can
+// choose it. That is the case if the value is newer than the stored one, and its token is void or unknown to this
+// store.
 func keepIfRestored(d *state.Draft, who model.Saver, s *model.Save) {
 	token := uint64(max(s.Token, 0))
 	void := lastVoidTokenFor(&d.State, who)
@@ -109,7 +112,7 @@ func keepIfRestored(d *state.Draft, who model.Saver, s *model.Save) {
 	archiveCheckpoint(d, f)
 }
 
-// isValid checks a save for which no placement vouches.
+// isValidSave validates the names and the value of a save that belongs to no known placement.
 func isValidSave(who model.PeerKey, s *model.Save) bool {
 	isWrong := func(id string) bool { return model.DefaultLimits().CheckID("", id) != nil }
 	return s.JSON != nil && model.ValidateCheckpoint(*s.JSON) == "" &&

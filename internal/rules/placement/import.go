@@ -9,10 +9,10 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// ImportCounts is the effect of an import. openapi.yaml describes the fields.
+// ImportCounts counts what an import changes. openapi.yaml describes the fields.
 type ImportCounts struct{ Members, Checkpoints, Pauses, Running int }
 
-// CountImport compares subscriptions of an export with those of a group.
+// CountImport counts what importing the given subscriptions into a group would change.
 func CountImport(s *state.State, now time.Time, group string, all []state.ExportedSubscription) (n ImportCounts) {
 	for i := range all {
 		e := &all[i]

@@ -62,19 +62,19 @@ func (o *placementUpdate) loseOwner(p *state.Peer) {
 	o.makeFree()
 }
 
-// noteCrashBetweenRuns keeps a subscription whose offer has ended with a crash while it waited for a retry. In an
-// outage, handlers often fail before their processes exit.
+// detectCrashBetweenRuns marks a subscription as crashed if the last worker that offered it crashed while it was
+// waiting for a retry. That is common in an outage, where handlers fail before their processes exit.
 func (o *placementUpdate) detectCrashBetweenRuns() {
 	if o.Owned() || o.wanted || o.OfMember {
 		return
 	}
-	// A name whose worker crashed after the run had failed must keep its alarm instead of being retired.
+	// Without this flag, the subscription would be retired, and its alarm would end.
 	if last := o.peer(o.Last); last != nil && last.Status == model.StatusStale && last.Drain == nil {
 		o.Crashed = true
 	}
 }
 
-// isOrphaned includes an orphan that has yet to open.
+// isOrphaned reports whether the subscription has an unresolved orphan, or was dropped and is about to get one.
 func (o *placementUpdate) isOrphaned() bool {
 	return peers.PeerWithOrphan(o.d, o.key()) != nil || o.d.Peers.Dropped(o.Group, o.Subscription)
 }
@@ -99,8 +99,8 @@ func (o *placementUpdate) lostOwnerStopsBy(timedOut bool) time.Time {
 	return timesOut
 }
 
-// mayAwaitReturn is false for a failing subscription, because its last worker may be the cause. It is also false if an
-// operator wants the subscription elsewhere.
+// mayAwaitReturn reports whether the subscription should wait for its last owner to restart. A failing subscription
+// does not, because that worker may be the cause, and neither does one that an operator wants elsewhere.
 func (o *placementUpdate) mayAwaitReturn() bool {
 	sentAway := o.peer(o.Last).Cordoned() || o.PinnedTo != "" && o.PinnedTo != o.Last
 	// A failing subscription may be what keeps its worker from returning.
@@ -115,7 +115,7 @@ func (o *placementUpdate) awaitReturn() {
 	}
 }
 
-// followReplaced applies the transitions of a subscription whose owner was replaced while it was reachable.
+// handleReplacedOwner applies the transitions of a subscription whose owner was replaced while it was reachable.
 func (o *placementUpdate) handleReplacedOwner(p *state.Peer, replaced *state.ReplacedProcess) {
 	const cause = "a new process has the worker's id"
 	switch {

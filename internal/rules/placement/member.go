@@ -13,6 +13,7 @@ func (r Rules) EditMembers(
 	if err := r.roomToDeclare(d, group, memberGrowth(d, group, e)); err != nil {
 		return e, err
 	}
+	// Fill the whole entry, because each entry makes the workers report their complete lists again.
 	for e.Len() > 0 && !d.Full() {
 		if len(e.Remove) > 0 {
 			removeMember(d, state.Name(group, e.Remove[0]), counts)
@@ -25,7 +26,7 @@ func (r Rules) EditMembers(
 	return e, nil
 }
 
-// growth returns how many more members the group has after an edit.
+// memberGrowth returns how many more members the group has after an edit.
 func memberGrowth(d *state.Draft, group string, e model.MemberEdit) (more int) {
 	for _, m := range e.Put {
 		if d.Members.Get(state.Name(group, m.Subscription)) == nil {
@@ -53,7 +54,8 @@ func removeMember(d *state.Draft, name string, counts *model.MemberCounts) {
 	}
 }
 
-// relaxBalance keeps balancing from restarting another subscription for each removed one.
+// relaxBalance makes rebalancing tolerate a larger imbalance, so that removing a member does not restart another
+// subscription.
 func relaxBalance(d *state.Draft, group string) {
 	if f := d.Fleets.Get(group); f != nil && !f.Relaxed {
 		relaxed := *f
@@ -83,7 +85,7 @@ func putMember(d *state.Draft, group string, m model.Member, counts *model.Membe
 	}
 }
 
-// configRevision is 0 for a subscription that is no member.
+// configRevision returns the revision of a member's config, or 0 if m is nil.
 func configRevision(m *state.Member) uint64 {
 	if m == nil {
 		return 0
@@ -104,7 +106,7 @@ func configOutdated(s *state.State, x *state.Placement) bool {
 	return configRevision(s.Members.Get(x.Name())) != x.ConfigRevision
 }
 
-// followMember applies a change of the subscription's member. A new config restarts it on the same worker.
+// applyMemberChange applies a change of the subscription's member. A new config restarts it on the same worker.
 func (o *placementUpdate) applyMemberChange() {
 	m := o.d.Members.Get(o.Name())
 	removed := o.isRemovedMember()
@@ -131,7 +133,7 @@ func (o *placementUpdate) applyMemberChange() {
 	o.restartAfterChange("its config has changed")
 }
 
-// startAfresh restarts the subscription on the same worker, after a change that may be the fix for its failures.
+// restartAfterChange restarts the subscription on the same worker, after a change that may be the fix for its failures.
 func (o *placementUpdate) restartAfterChange(cause string) {
 	o.overrideMoveReason(model.RunRestarted, cause)
 	if o.Streak > 0 {
@@ -143,5 +145,5 @@ func (o *placementUpdate) restartAfterChange(cause string) {
 	}
 }
 
-// removed reports whether the subscription was a member, and should no longer run.
+// isRemovedMember reports whether the subscription was a member, and should no longer run.
 func (o *placementUpdate) isRemovedMember() bool { return o.OfMember && !o.wanted }

@@ -41,7 +41,7 @@ func (r Rules) Move(d *state.Draft, k model.SubscriptionKey, to string) (*state.
 	return o.Placement, nil
 }
 
-// moveTarget returns the worker for an operator's move, or else what prevents the move.
+// moveTarget returns the target worker of an operator's move, or else the reason why the move is impossible.
 func (o *placementUpdate) moveTarget(id string) (to *state.Peer, obstacle string) {
 	s := &o.d.State
 	switch {
@@ -75,7 +75,7 @@ func (o *placementUpdate) obstacleOn(id string) string {
 	return ""
 }
 
-// MoveTargets returns up to so many other workers that can take a subscription, the least loaded first.
+// MoveTargets returns up to limit other workers that can take a subscription, the least loaded first.
 func (r Rules) MoveTargets(d *state.Draft, k model.SubscriptionKey, limit int) (ids []string) {
 	o := placementUpdate{Placement: placementOf(d, k.Group, k.Subscription), r: r, d: d}
 	if o.Placement == nil {

@@ -8,7 +8,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// judgeVersion applies the newest bad run to the group's rollout.
+// judgeVersion decides whether the newest failed run counts against the new version of the group's rollout.
 func (o *placementUpdate) judgeVersion(untestedConfig bool) {
 	r := o.d.Rollouts.Current(o.Group)
 	// A config that has never worked says nothing about the version.
@@ -25,7 +25,8 @@ func (o *placementUpdate) judgeVersion(untestedConfig bool) {
 	}
 }
 
-// noteOutage queues the subscriptions with recent marks, at most once a second: every streak of the group may call it.
+// recordOutage records an outage in the rollout, and queues the subscriptions whose recent failures it may explain. It
+// acts at most once a second, because every failing subscription of the group may call it.
 func recordOutage(d *state.Draft, old *state.Rollout) {
 	if d.Now.Sub(old.OutageAt) < time.Second {
 		return
@@ -36,20 +37,23 @@ func recordOutage(d *state.Draft, old *state.Rollout) {
 	enqueueFailedOnNewVersion(d, &r, d.Now.Add(-failures.SameCauseWindow))
 }
 
-// enqueueMarked queues the subscriptions whose newest mark is from the given time or later.
+// enqueueFailedOnNewVersion queues the subscriptions that have failed on a rollout's new version at or after the given
+// time.
 func enqueueFailedOnNewVersion(d *state.Draft, r *state.Rollout, from time.Time) {
 	for x := range d.Placements.WithVersionFailures(r, failures.Marked, from) {
 		d.EnqueuePlacement(x.Name())
 	}
 }
 
-// awaitsTry reports whether a marked subscription works on an old version, and may leave it.
+// awaitsNewVersionRetry reports whether a subscription that failed on the new version now runs healthily on an old one,
+// and may move again.
 func awaitsNewVersionRetry(x *state.Placement) bool {
 	// It must work on the old version first, or the next failure would prove nothing.
 	return x.FailureStatus().BackOnOldVersion() && x.Streak == 0 && x.PinnedTo == ""
 }
 
-// tryNewVersion moves such a subscription to the new version. That run either clears its marks, or adds one.
+// tryNewVersion moves a subscription that has failed on the new version back to that version. The run there either
+// clears its failures or adds one.
 func (o *placementUpdate) tryNewVersion() {
 	if !awaitsNewVersionRetry(o.Placement) || !o.PrepareAfter.IsZero() {
 		return
@@ -81,7 +85,8 @@ func (o *placementUpdate) tryNewVersion() {
 	}
 }
 
-// followProbe lets the marked subscriptions try the new version when their probe no longer counts against it.
+// releaseProbe lets the other failed subscriptions retry the new version once the probe, which retried first, has
+// recovered.
 func releaseProbe(d *state.Draft, group string) {
 	old := d.Rollouts.Current(group)
 	if old == nil || old.Probe == "" || d.Probe(old) != nil {

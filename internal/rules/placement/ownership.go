@@ -13,7 +13,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// The type ownership applies the phase transitions to one subscription. Its methods change a copy of the record, which
+// placementUpdate applies the phase transitions to one subscription. Its methods change a copy of the record, which
 // the caller then stores.
 type placementUpdate struct {
 	*state.Placement
@@ -23,10 +23,10 @@ type placementUpdate struct {
 	workload model.Workload
 	// wanted is true if the subscription is declared, or offered by a healthy worker.
 	wanted bool
-	// chosen is the id of the worker that best has returned, and chosenFor its reason.
+	// chosen is the id of the worker that was selected as the next owner, and chosenFor is the reason.
 	chosen    string
 	chosenFor state.Reason
-	// next collects what will happen. It is nil except in an explanation.
+	// next collects what will happen to the subscription. It is nil unless Explain is running.
 	next *[]UpcomingStep
 }
 
@@ -107,6 +107,7 @@ func (o *placementUpdate) retire(events *eventBatch) {
 	if o.OfMember || !o.Crashed && o.d.Peers.CountHealthyWatched(o.Group) == 0 {
 		o.Retired = o.d.EnqueueOrphans(o.Group, o.Subscription) || o.neededAfterRestore()
 	}
+	// Keep the record, because a peer that still runs it may leave an orphan.
 	if o.OfMember && len(o.d.Peers.Runners(o.Group, o.Subscription, 1)) > 0 {
 		o.Retired = true
 	}
@@ -203,7 +204,7 @@ func (o *placementUpdate) updatePhaseFromHeartbeat(informed, reported bool) {
 	}
 }
 
-// ownerUnfit returns why the owner must give up the subscription. The end is "" if the owner may keep it.
+// whyOwnerMustStop returns why the owner must give up the subscription. The end is "" if the owner may keep it.
 func (o *placementUpdate) whyOwnerMustStop(p *state.Peer) (end model.RunEnd, detail string) {
 	if o.isRemovedMember() {
 		return model.RunRemoved, memberRemoved

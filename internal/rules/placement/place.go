@@ -101,7 +101,7 @@ func fillWorker(d *state.Draft, p *state.Peer, unneeded map[string]bool, reconci
 	return true
 }
 
-// purposeOfWaiting returns why a waiting subscription needs a worker.
+// purposeOfWaiting returns the purpose for which a waiting subscription needs a worker.
 func purposeOfWaiting(d *state.Draft, x *state.Placement) choice.Purpose {
 	switch owner := d.Peers.Get(state.Name(x.Group, x.Owner.ID)); {
 	case owner.IsAvailable():

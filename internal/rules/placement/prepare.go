@@ -26,7 +26,8 @@ import (
 
 // moveTo begins a planned move. cause is "" for a drain.
 func (o *placementUpdate) moveTo(to *state.Peer, cause string) {
-	// A run that has yet to prove healthy is not worth keeping alive while its successor loads.
+	// A subscription that has recently failed is moved at once, because its run is not worth keeping while the
+	// successor preloads.
 	if !to.Placement.Prepares || o.Phase != model.PhaseServing || o.Streak > 0 {
 		o.revokeFor(to.ID, cause)
 		return
@@ -77,7 +78,7 @@ func (o *placementUpdate) cancelPreparation() {
 	}
 }
 
-// followPreparation tells the owner to stop once its successor has prepared, or waiting no longer helps.
+// advancePreparation tells the owner to stop once its successor has prepared, or waiting no longer helps.
 func (o *placementUpdate) advancePreparation(owner *state.Peer) {
 	if o.Preparation == nil {
 		return
@@ -94,7 +95,8 @@ func (o *placementUpdate) advancePreparation(owner *state.Peer) {
 	}
 }
 
-// mustLeave reports whether an owner has used half of its drain window. The packages stop by themselves then.
+// mustLeave reports whether an owner has used half of its drain time. The client packages stop their handlers by
+// themselves at that point.
 func (o *placementUpdate) mustLeave(owner *state.Peer) bool {
 	if owner.Status != model.StatusDraining {
 		return owner.Gone()
@@ -104,8 +106,8 @@ func (o *placementUpdate) mustLeave(owner *state.Peer) bool {
 	return !o.waitsUntil(halfway, "Its draining owner stops it, even if no successor has prepared.")
 }
 
-// failPreparation records a bad run against the successor and its version. It begins no streak, because the owner
-// serves on.
+// failPreparation records a failed preload against the next owner and its version. It starts no failure streak, because
+// the current owner keeps serving.
 func (o *placementUpdate) failPreparation(end model.RunEnd, reason string) {
 	failed := o.Preparation
 	o.cancelPreparation()

@@ -17,7 +17,7 @@ const maxAbandoned = 10
 // maxPastPauses limits the length of Placement.PastPauses.
 const maxPastPauses = 3
 
-// hasEffect reports whether a remedy has an effect on a subscription in its current state.
+// hasEffect reports whether an operator's action, such as a pause, would change a subscription in its current state.
 func hasEffect(d *state.Draft, m model.Remedy, until time.Time, x *state.Placement) bool {
 	switch m.Kind {
 	case model.RemedyPause:
@@ -130,7 +130,8 @@ func (o *placementUpdate) forgetBadRuns() {
 	o.AwaitsReturn = false
 }
 
-// restart chooses the successor before the stop. Afterwards the owner would have the lowest load, and win again.
+// restart stops the subscription, and moves it to another worker if there is one. It chooses that worker before the
+// stop, because afterwards the old owner would have the lowest load, and be chosen again.
 func (o *placementUpdate) restart() {
 	next := ""
 	if to := o.bestWorker(choice.ToMove); to != nil {

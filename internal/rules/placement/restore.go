@@ -65,8 +65,9 @@ func RevealsRestore(s *state.State, hb *model.Heartbeat) bool {
 	return revealed
 }
 
-// voidFor is State.VoidUpTo, including a restore that this worker is the first to reveal. Its saves come before the
-// heartbeat that does so. If the users' own data has gone back too, they would skip work.
+// lastVoidTokenFor returns the highest token that a restore has invalidated, including a restore that this worker is
+// the first to reveal. Its saves are applied before the heartbeat that reveals it, and accepting them could skip work
+// if the users' own data was rolled back too.
 func lastVoidTokenFor(s *state.State, who model.Saver) uint64 {
 	if gap, lost := s.Terms.GapOf(uint64(max(who.Follows, 0))); lost {
 		return max(s.LastVoidToken(who.Group), gap.LastSkipped)
@@ -87,8 +88,9 @@ func (r Rules) DetectRestore(d *state.Draft, hb *model.Heartbeat) {
 	d.MarkRestored(hb.Group)
 }
 
-// endVoidRun frees a subscription whose owner is from a backup, as soon as a heartbeat says more. Until then it keeps
-// its pin, even if no worker offers it. p is the current record under the owner's id, or nil.
+// endVoidRun frees a subscription whose recorded owner comes from a backup, once a heartbeat shows who really runs it,
+// or a timeout has passed. Until then it keeps its pin, even if no worker offers it. p is the current record under the
+// owner's id, or nil.
 func (o *placementUpdate) endVoidRun(p *state.Peer) {
 	if o.StoppedBy.IsZero() {
 		o.revoke(o.PinnedTo, model.RunRestarted, "the store was restored")
@@ -100,8 +102,9 @@ func (o *placementUpdate) endVoidRun(p *state.Peer) {
 	}
 }
 
-// outlastsRestore reports whether a record must stay, because unreported subscriptions still wait after a restore. Its
-// token shows that this one need not wait. Otherwise, replacing all workers would stop it until that wait ends.
+// neededAfterRestore reports whether a retired placement must be kept during the wait for unknown workers after a
+// restore. Its token shows that this subscription need not wait. Without the record, replacing all workers would stop
+// it until that wait ends.
 func (o *placementUpdate) neededAfterRestore() bool {
 	waitEnds := o.d.Terms.BeganAt().Add(o.r.silenceBeforeStop(o.d, o.Group))
 	return o.d.Terms.FollowsRestore() && o.waitsUntil(waitEnds, housekeeping)

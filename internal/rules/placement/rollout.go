@@ -31,7 +31,8 @@ const (
 	stepWithin = 2 * time.Minute
 )
 
-// followWorker applies a worker's change to the group's rollout. It must see the Fleet from before that change.
+// applyFleetChangeToRollout updates the group's rollout after a worker has joined, drained or crashed. Call it before
+// the Fleet record is updated.
 func applyFleetChangeToRollout(d *state.Draft, c state.FleetChange) {
 	if next := rolloutBegunBy(d, c); next != nil {
 		beginRollout(d, next)
@@ -48,11 +49,13 @@ func applyFleetChangeToRollout(d *state.Draft, c state.FleetChange) {
 		r.LostAt = time.Time{}
 	case c.Drained():
 		r.UndoneAt = time.Time{}
+	// During a rollback, the worker will not be restarted.
 	case c.Lost() && r.OnNewVersion(c.Before) && r.UndoneAt.IsZero():
 		r.LostAt = d.Now.UTC()
 	case c.BecameAvailable() && r.OnNewVersion(c.After):
 		r.UndoneAt = time.Time{}
 		r.LostAt = time.Time{}
+	// A rollback has begun, or the crashed worker has restarted.
 	case c.BecameAvailable(), c.Joined() && r.OnNewVersion(c.After):
 		r.LostAt = time.Time{}
 	}
@@ -61,7 +64,7 @@ func applyFleetChangeToRollout(d *state.Draft, c state.FleetChange) {
 	}
 }
 
-// rolloutBegunBy returns the new rollout's group and versions, or nil.
+// rolloutBegunBy returns the rollout that a worker's change begins, with its group and versions set, or nil.
 func rolloutBegunBy(d *state.Draft, c state.FleetChange) *state.Rollout {
 	current := d.Rollouts.Current(c.Group)
 	if c.Before == nil && c.After == nil {
@@ -111,7 +114,8 @@ func lastWorker(d *state.Draft, c state.FleetChange) (last *state.Peer) {
 	return last
 }
 
-// unlabelledSince returns the start of the new processes, if a change begins a rollout in a group without labels.
+// unlabelledSince returns the time from which processes count as new, if a change begins a rollout in a group without
+// version labels. Otherwise it returns zero.
 func unlabelledSince(d *state.Draft, c state.FleetChange) (since time.Time) {
 	if !c.BecameAvailable() && !c.Drained() || c.After.Version() != "" || d.Rollouts.Current(c.Group) != nil {
 		return since
@@ -132,7 +136,7 @@ func unlabelledSince(d *state.Draft, c state.FleetChange) (since time.Time) {
 	return since
 }
 
-// unrecordedRollout finds a rollout that has begun under a released leader, which keeps no record of it.
+// unrecordedRollout finds a rollout that began under an older release, which kept no record of rollouts.
 func unrecordedRollout(d *state.Draft, group string) *state.Rollout {
 	f := d.Fleets.Get(group)
 	if f == nil || f.MixedSince.IsZero() || d.Rollouts.Current(group) != nil {
@@ -169,7 +173,7 @@ func endRollout(d *state.Draft, current *state.Rollout, end state.RolloutEnd) {
 	enqueueFailedOnNewVersion(d, &r, time.Time{})
 }
 
-// followRollout ends a group's rollout when it is over.
+// endRolloutIfOver ends a group's rollout when it is over.
 func endRolloutIfOver(d *state.Draft, group string) {
 	r := d.Rollouts.Current(group)
 	if r == nil {
@@ -191,6 +195,7 @@ func endRolloutIfOver(d *state.Draft, group string) {
 		if allWorkOnNew(d, r, passed) && !d.Placements.AnyVersionFailures(r, failures.Pausing) {
 			endRollout(d, r, state.RolloutComplete)
 		}
+	// Only some workers were replaced, as when one node is drained.
 	case r.Unlabelled() && f != nil && !d.Placements.AnyVersionFailures(r, failures.Marked):
 		if passed(model.Later(f.JoinedAt, f.DrainedAt).Add(choice.MaxRolloutPause)) {
 			endRollout(d, r, state.RolloutComplete)
@@ -213,7 +218,8 @@ func allWorkOnNew(d *state.Draft, r *state.Rollout, passed func(time.Time) bool)
 	return true
 }
 
-// WorkedAt returns when a serving subscription counts as having worked. The wait for a periodic step is no work.
+// WorkedAt returns when a serving subscription counts as having worked on its version. Merely waiting for a periodic
+// step does not count.
 func WorkedAt(s *state.State, x *state.Placement) time.Time {
 	readyAt := x.CurrentRun().ReadyAt
 	// A periodic step has proved nothing until it has run on the new version.
@@ -226,7 +232,8 @@ func WorkedAt(s *state.State, x *state.Placement) time.Time {
 	return readyAt.Add(stepWithin)
 }
 
-// awaitsStep reports whether a run has completed no periodic step. A step without a period is awaited if it has failed.
+// awaitsStep reports whether a run still needs a successful step to count as working. That applies to a periodic step,
+// and to any other step that has failed.
 func awaitsStep(x *state.Placement, c *state.Checkpoint) bool {
 	if step := c.Step(); step != nil && step.Token == x.Token {
 		return step.Succeeded == 0 && (step.Periodic() || step.Failed > 0)
@@ -234,7 +241,8 @@ func awaitsStep(x *state.Placement, c *state.Checkpoint) bool {
 	return c != nil && !c.SteppedAt.IsZero() && !c.SteppedAt.After(x.Run.GrantedAt)
 }
 
-// IsExcused reports whether a version need not run a subscription to be complete. r is the newest rollout, or nil.
+// IsExcused reports whether a rollout can complete without this subscription running on the new version. r is the
+// newest rollout, or nil.
 func IsExcused(s *state.State, x *state.Placement, r *state.Rollout) bool {
 	switch {
 	case x.Pause != nil, x.NewConfig, x.ExemptIn(r.ForFailureRules()): // members come and go during a rollout too
@@ -247,7 +255,7 @@ func IsExcused(s *state.State, x *state.Placement, r *state.Rollout) bool {
 	return downBefore || x.Condition() == state.Served || !s.Wanted(x.Group, x.Subscription)
 }
 
-// countMove adds a grant to the figures of the group's rollout.
+// countMove counts a move in the statistics of the group's rollout.
 func (o *placementUpdate) countMove() {
 	if old := o.d.Rollouts.Current(o.Group); old != nil && o.Token != 0 {
 		r := *old
@@ -256,7 +264,8 @@ func (o *placementUpdate) countMove() {
 	}
 }
 
-// countGap adds the time before a run's start to the figures of the group's rollout. No rule reads those.
+// countGap adds the downtime before a run's start to the statistics of the group's rollout. They are only shown to
+// people.
 func (o *placementUpdate) countGap() {
 	old := o.d.Rollouts.Current(o.Group)
 	if old == nil || o.ExemptIn(old.ForFailureRules()) {

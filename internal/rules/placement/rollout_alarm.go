@@ -30,6 +30,7 @@ func endRolloutAlarm(d *state.Draft, group, reason string) {
 		r.FailingSince = time.Time{}
 		d.PutRollout(&r)
 		d.Emit(model.EventRolloutFailingEnded, model.EventData{Group: group, Version: r.Version, Reason: reason})
+		// Their retries of the new version were postponed while it was failing.
 		enqueueFailedOnNewVersion(d, &r, time.Time{})
 	}
 }

@@ -13,7 +13,8 @@ import (
 // when only a new version offers it. Or it may keep failing on a new version, while the old workers are full. The rules
 // then move another subscription off a full worker, and reserve the freed slot for this one.
 
-// makeRoom makes one such move, and reports whether it did. crowded remembers the full workers that it has tried.
+// makeRoom moves one subscription off a full worker to make room for another, and reports whether it did. crowded
+// remembers the full workers that it has already tried.
 func makeRoom(d *state.Draft, group string, crowded map[string]bool) bool {
 	if d.Peers.TotalCapacity(group) <= d.Placements.Owned(group) {
 		return false

@@ -14,7 +14,7 @@ import (
 // A run begins with a grant. A bad run enters the history as soon as the rules learn of it, so that its event is not
 // late. Any other run enters the history when its owner has stopped.
 
-// noteEnd records why the current run ends. The first cause is kept.
+// setRunEnd records why the current run ends. The first cause is kept.
 func (o *placementUpdate) setRunEnd(end model.RunEnd, detail string) {
 	if o.Run.End == "" {
 		o.Run.End = end
@@ -85,8 +85,8 @@ func ForgetRuns(d *state.Draft) {
 	}
 }
 
-// After reportedRuns bad runs in a row, run.failed names a subscription at most once in each reportEvery. The history
-// and the metric have every run.
+// After reportedRuns failures in a row, the event run.failed is emitted for a subscription at most once in each
+// reportEvery. The run history and the metric still count every failure.
 const (
 	reportedRuns = 3
 	reportEvery  = time.Minute

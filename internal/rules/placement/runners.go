@@ -21,8 +21,8 @@ func runsElsewhere(s *state.State, x *state.Placement, p *state.Peer) bool {
 	return slices.ContainsFunc(runnersOf(s, x), func(by *state.Peer) bool { return by != p })
 }
 
-// adopter finds an owner for a subscription that is already running without one. If exactly one worker runs it, and
-// that worker qualifies, adopter returns the worker. Otherwise it returns nil.
+// workerToAdopt finds an owner for a subscription that is already running without one. If exactly one worker runs it,
+// and that worker qualifies, adopter returns the worker. Otherwise it returns nil.
 func workerToAdopt(s *state.State, now time.Time, x *state.Placement, runners []*state.Peer) *state.Peer {
 	mustWait := x.Pause != nil || x.Resting || (now.Before(x.NotBefore) && !x.AwaitsReturn)
 	if len(runners) != 1 || mustWait || takeover.HeldByClaim(s, x.Name()) || !choice.MayKeep(s, runners[0], x) {

@@ -10,7 +10,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// ServiceLimit returns MaxServed if that limits one of a group's workers, and 0 if each has a lower capacity.
+// ServiceLimit returns the service's --max-subscriptions if that is what limits one of a group's workers, and 0 if all
+// workers have a lower capacity of their own.
 func (r Rules) ServiceLimit(s *state.State, group string) int {
 	for capacity := range s.Peers.Capacities(group) {
 		if capacity >= r.MaxServed() {
@@ -20,7 +21,7 @@ func (r Rules) ServiceLimit(s *state.State, group string) int {
 	return 0
 }
 
-// OfferUnchanged reports whether a heartbeat needs no write to the peer's Worker record. A write is needed if the
+// OfferUnchanged reports whether a heartbeat needs no write to the peer's Placement field. A write is needed if the
 // worker's offer has changed, if the heartbeat acknowledges an order to start or stop a subscription, or if it ends a
 // streak.
 func (r Rules) OfferUnchanged(s *state.State, now time.Time, p *state.Peer, hb *model.Heartbeat) bool {
@@ -51,7 +52,7 @@ func (r Rules) NewOffer(d *state.Draft, hb *model.Heartbeat) (*state.Offer, erro
 	return o, r.roomForNames(d, o.Group, ranges.Count(o.CanServe))
 }
 
-// StoreOffer stores the result of newOffer, if the heartbeat has made it the list of a healthy worker.
+// StoreOffer stores the result of NewOffer, if the heartbeat has left its sender healthy and with that can_serve list.
 func StoreOffer(d *state.Draft, hb *model.Heartbeat, offer *state.Offer) {
 	if offer == nil {
 		return
@@ -98,6 +99,7 @@ func (r Rules) ServeList(s *state.State, now time.Time, who model.PeerKey, incar
 		switch {
 		case x.Phase == model.PhaseStopping:
 			list.Stops = append(list.Stops, r.stopOf(s, x))
+		// Omit the config, so that responses stay small while nothing changes.
 		case x.Phase == model.PhaseServing && reported:
 			list.Grants = append(list.Grants, g)
 		case !configOutdated(s, x):

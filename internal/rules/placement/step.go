@@ -17,9 +17,10 @@ import (
 //	a due step without a sign  is stalled after StallLimit
 //	an error with a late retry is stalled at once: see step_postponed.go
 //	a step that delays a stop  counts as served until the deadline that its worker has announced: see alarm.go
-//	results during a rollout   tell a bad version from an outage: see marks.go
+//	results during a rollout   tell a bad version from an outage: see new_version.go
 
-// These keep a worker's numbers within what a time can hold, and what every client can count on from.
+// These limits keep the numbers that a worker reports within the range of a time.Duration, and of the integers of every
+// client language.
 const (
 	longestLength = 100 * 365 * 24 * time.Hour
 	maxErrors     = 1 << 30
@@ -68,7 +69,8 @@ func recordStep(d *state.Draft, x *state.Placement, old, c *state.Checkpoint, re
 	}
 }
 
-// applyReport returns the results that the record did not have yet.
+// applyReport copies a worker's report into the step's record. It returns the successes and failures that are new since
+// the last report.
 func applyReport(step *state.Step, report *model.StepReport, now time.Time) (news model.StepCounts) {
 	step.Schedule = model.Schedule{
 		Every: nonNegativeDuration(report.EverySeconds), DueAt: timeAfterSeconds(now, report.DueInSeconds),
@@ -97,7 +99,8 @@ func applyReport(step *state.Step, report *model.StepReport, now time.Time) (new
 	return news
 }
 
-// stepAfresh returns a step's record after an operator has replaced its checkpoint. The next step is a first one.
+// resetStep returns a step's record without its schedule, for use after an operator has replaced the checkpoint. The
+// next step then runs immediately.
 func resetStep(old *state.Step) *state.Step {
 	if old == nil {
 		return nil
@@ -108,7 +111,8 @@ func resetStep(old *state.Step) *state.Step {
 	return &step
 }
 
-// StallLimit returns how long a handler may give no sign of progress, or 0 for ever. step is nil for a loop.
+// StallLimit returns how long a handler may show no progress before it counts as stalled, or 0 for no limit. step is
+// nil for a handler that runs its own loop.
 func (r Rules) StallLimit(s *state.State, group string, step *state.Step) time.Duration {
 	stuckAfter := r.StuckAfter(group)
 	switch within := s.Workloads.Of(group).ReportWithin; {
@@ -124,7 +128,7 @@ func (r Rules) StallLimit(s *state.State, group string, step *state.Step) time.D
 	return 0
 }
 
-// longestPatience limits how long balancing waits for a step.
+// maxStepWait is the longest that a rebalancing move waits for a running step to finish.
 const maxStepWait = time.Hour
 
 func (r Rules) stepWaitFor(s *state.State, x *state.Placement) time.Duration {
@@ -136,13 +140,14 @@ func (r Rules) stepWaitFor(s *state.State, x *state.Placement) time.Duration {
 	return min(max(limit, 2*step.Took), maxStepWait) // a long job may report more often than report_within
 }
 
-// mayBePatient reports whether the stop that begins now can wait for the running step.
+// canWaitForStep reports whether the stop that begins now can wait for the running step.
 func (o *placementUpdate) canWaitForStep(end model.RunEnd) bool {
 	return end == model.RunMoved && o.NextReason == state.ForBalance && o.d.StepOfRun(o.Placement).Periodic() &&
 		o.d.Stalls.OnPeer(o.Group, o.Owner.ID, o.Subscription) == nil
 }
 
-// overtakeMove gives a stop a more urgent reason than a move, for which a worker lets a step go on for long.
+// overrideMoveReason replaces the reason "moved" of a stop with a more urgent one, because for a mere move the worker
+// lets a running step continue for long.
 func (o *placementUpdate) overrideMoveReason(end model.RunEnd, detail string) {
 	if o.Run.End == model.RunMoved {
 		o.Run.End = ""
@@ -151,7 +156,8 @@ func (o *placementUpdate) overrideMoveReason(end model.RunEnd, detail string) {
 	}
 }
 
-// dropExtraStep forgets a request that the owner cannot read. It would otherwise run after the next upgrade.
+// dropExtraStep discards an operator's request for an extra step if the owner's client is too old to understand it. The
+// step would otherwise run unexpectedly after the next upgrade.
 func (o *placementUpdate) dropExtraStep() {
 	unreported := o.ExtraStep != 0 && o.Phase == model.PhaseServing && o.d.StepOfRun(o.Placement) == nil
 	if unreported && !o.waitsUntil(o.Since.Add(failures.MinHealthyRun), housekeeping) {
@@ -159,7 +165,7 @@ func (o *placementUpdate) dropExtraStep() {
 	}
 }
 
-// StepStopsBy returns when a stopping owner will cut its running step, or zero.
+// StepStopsBy returns when a stopping owner will cancel its running step, or zero.
 func StepStopsBy(s *state.State, x *state.Placement) time.Time {
 	if x.Phase != model.PhaseStopping || !x.StoppedBy.IsZero() {
 		return time.Time{}
@@ -167,7 +173,7 @@ func StepStopsBy(s *state.State, x *state.Placement) time.Time {
 	return cmp.Or(s.StepOfRun(x), &state.Step{}).StopBy
 }
 
-// hasSucceeded reports whether a step of the current run has.
+// hasSucceeded reports whether a step of the current run has succeeded.
 func (o *placementUpdate) hasSucceeded() bool {
 	step := o.d.StepOfRun(o.Placement)
 	return step != nil && step.Succeeded > 0

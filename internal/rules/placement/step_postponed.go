@@ -18,7 +18,7 @@ func postponesRetry(step *state.Step, limit time.Duration) bool {
 	return step != nil && step.Errors > 0 && step.DueAt.Sub(step.ErrorAt).Round(time.Second) > limit
 }
 
-// followPostponed begins or ends that stall.
+// updatePostponedStall begins or ends the stall of a failed step whose next attempt is far in the future.
 func (o *placementUpdate) updatePostponedStall() {
 	if o.Last == "" {
 		return
@@ -32,8 +32,8 @@ func (o *placementUpdate) updatePostponedStall() {
 	if stuckAfter <= 0 || !postponesRetry(step, max(longestRetryAfter, stuckAfter)) {
 		return
 	}
-	// An operator's extra step is retried at once, whenever the next regular one is due, unless it has chosen a time
-	// itself. Only the lack of a further result shows that it has.
+	// A failed extra step is normally retried at once, whenever the next regular step is due. It is postponed only if
+	// it chose its next time itself, which shows only by the absence of a further result.
 	retriedBy := step.ErrorAt.Add(max(stuckAfter, 2*step.Took))
 	if o.ExtraStep == 0 || !o.waitsUntil(retriedBy, "It is stalled, unless its step is retried.") {
 		peers.MarkPostponed(o.d, o.Placement, step.ErrorAt)

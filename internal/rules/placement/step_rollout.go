@@ -10,8 +10,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// noteStepInRollout keeps what a report shows about a new version. The checkpoint c replaces old, and is not stored
-// yet.
+// recordStepInRollout records whether a step has succeeded on a rollout's new version, and whether it has changed the
+// checkpoint's structure. The checkpoint c replaces old, and is not stored yet.
 func recordStepInRollout(d *state.Draft, x *state.Placement, old, c *state.Checkpoint, succeeded bool) {
 	r := d.Rollouts.Current(x.Group)
 	if r == nil {
@@ -34,14 +34,14 @@ func recordStepInRollout(d *state.Draft, x *state.Placement, old, c *state.Check
 	}
 }
 
-// scheduleFor keeps the new version's errors from an old one. Without its retries in place, one rare error there would
-// excuse the new version.
+// scheduleFor returns the step schedule to pass to a new owner. It resets the error count when the subscription returns
+// to an old version, because otherwise one rare error there would end the run, and excuse the new version.
 func scheduleFor(x *state.Placement, step *state.Step) *model.Schedule {
 	schedule := step.Schedule
 	if x.OversleptToken != 0 && step.Token <= x.OversleptToken {
 		schedule.DueAt = x.Run.GrantedAt
 	}
-	// Errors on the new version must not make a rare error end the run on the old version, which would excuse the new.
+	// The errors on the new version must not count towards the limit on the old version.
 	if x.VersionFailures != nil && x.Streak > 0 && !x.VersionFailures.Includes(x.Run.Version, x.Run.StartedAt) {
 		if last := x.LastOfStreak(); x.VersionFailures.Includes(last.Version, last.StartedAt) {
 			schedule.Errors = 0
@@ -50,8 +50,8 @@ func scheduleFor(x *state.Placement, step *state.Step) *model.Schedule {
 	return &schedule
 }
 
-// reshapes reports whether two checkpoints differ in their types or keys, so that an old version may be unable to read
-// the second. A new value alone does not count, or any tenant that breaks during a rollout would stop it.
+// changesStructure reports whether two checkpoints differ in their types or keys, so that an old version may be unable
+// to read the second. A new value alone does not count, or any tenant that breaks during a rollout would stop it.
 func changesStructure(before, after string) bool {
 	var a, b any
 	return before != after && json.Unmarshal([]byte(before), &a) == nil && json.Unmarshal([]byte(after), &b) == nil &&

@@ -26,10 +26,11 @@ func (o *placementUpdate) addBadRun(run *state.Run) {
 	o.judgeVersion(o.NewConfig)
 }
 
-// checkProof ends the streak, and clears the marks, if the owner's newest heartbeat proves the run healthy.
+// checkRunHealthy ends the failure streak, and clears the failures on the new version, if the owner's newest heartbeat
+// shows that the run is healthy.
 func (o *placementUpdate) checkRunHealthy(owner *state.Peer) {
 	succeeded := o.FailureStatus().Unproved() && o.hasSucceeded()
-	// A periodic step does nothing between its runs, so lasting proves nothing.
+	// A periodic step does nothing between its runs, so merely staying up does not show that it is healthy.
 	if o.FailureStatus().Unproved() && !succeeded && slices.Contains(owner.Placement.Unproved, o.Subscription) {
 		o.expects(time.Time{}, "Its run can prove healthy only after a step has succeeded.")
 		return
@@ -43,7 +44,7 @@ func (o *placementUpdate) checkRunHealthy(owner *state.Peer) {
 	}
 	if recovery, ended := o.FailureStatus().ApplyHeartbeat(owner.LastSeen, succeeded); ended {
 		if recovery.EndsTrial {
-			// The cause was shared, so the waiting suspects need no trials of their own.
+			// The crash had another cause, so the other suspects need not be tested.
 			o.d.EndTrial(o.Group)
 		}
 		// Subscriptions that began to fail at the same time can probably work again too.
@@ -51,7 +52,8 @@ func (o *placementUpdate) checkRunHealthy(owner *state.Peer) {
 	}
 }
 
-// provesRun reports whether a heartbeat ends the streak or clears the marks of one of its sender's subscriptions.
+// provesRunHealthy reports whether a heartbeat shows that one of its sender's recently failed subscriptions is healthy
+// again.
 func provesRunHealthy(s *state.State, now time.Time, hb *model.Heartbeat) bool {
 	for x := range s.Placements.Unproved(hb.Group, hb.InstanceID) {
 		standing := x.FailureStatus()
@@ -63,7 +65,7 @@ func provesRunHealthy(s *state.State, now time.Time, hb *model.Heartbeat) bool {
 	return false
 }
 
-// pardonReturned forgets each crash whose process is sending heartbeats again. That process was only unreachable.
+// withdrawFalseCrashes forgets each crash whose process is sending heartbeats again. That process was only unreachable.
 func (o *placementUpdate) withdrawFalseCrashes() {
 	for i, run := range slices.Backward(o.BadRuns) {
 		// A process that is back has not crashed.

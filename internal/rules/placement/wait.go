@@ -6,19 +6,21 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model"
 )
 
-// Whatever holds a subscription back has its words, and if possible its end. Explain prints them.
+// Every reason for which a subscription waits is recorded with a description, and if possible an end time, so that
+// Explain can print it.
 
-// Step is something that will happen. At is zero if it waits for a change, such as a worker's report.
+// UpcomingStep is something that will happen to a subscription. At is zero if it depends on an event, such as a
+// worker's report.
 type UpcomingStep struct {
 	What string
 	At   time.Time
 }
 
-// housekeeping stands for the words of a deadline that changes nothing for users.
+// housekeeping is the description of an internal deadline, which Explain does not show.
 const housekeeping = ""
 
-// waitsUntil reports whether a deadline is in the future. If so, it schedules the record's next evaluation for then.
-// then says what happens at the deadline.
+// waitsUntil reports whether a deadline is in the future. If so, it schedules the next evaluation for that time. then
+// describes what happens at the deadline.
 func (o *placementUpdate) waitsUntil(deadline time.Time, then string) bool {
 	if !o.d.Now.Before(deadline) {
 		return false
@@ -30,14 +32,16 @@ func (o *placementUpdate) waitsUntil(deadline time.Time, then string) bool {
 	return true
 }
 
-// expects is waitsUntil for a step that a heartbeat or a command brings.
+// expects adds an upcoming step to the explanation, without scheduling an evaluation. It is for steps that a heartbeat
+// or a command triggers.
 func (o *placementUpdate) expects(at time.Time, what string) {
 	if o.next != nil && what != housekeeping {
 		*o.next = append(*o.next, UpcomingStep{what, at.UTC()})
 	}
 }
 
-// endWaits ends the subscription's expired waits: an operator's pause, a rest, and the waits for a retry or a return.
+// endWaits ends the subscription's expired waits: an operator's pause, a quarantine, and the waits for a retry or for
+// the last owner's return.
 func (o *placementUpdate) endWaits(events *eventBatch) {
 	if o.Pause != nil && !o.Pause.Until.IsZero() && !o.waitsUntil(o.Pause.Until, "The pause ends.") {
 		o.endPause()

@@ -27,7 +27,8 @@ func (r Rules) roomForNames(d *state.Draft, group string, more int) error {
 	return limit.Admit(&d.State, r.Quotas, group, more)
 }
 
-// roomToDeclare also asks for memory. A worker's can_serve list needs no such check: a refusal would turn it stale.
+// roomToDeclare returns an error if a group lacks the quota or the memory for more declared subscriptions. A worker's
+// can_serve list is not checked for memory, because rejecting its heartbeats would make it stale.
 func (r Rules) roomToDeclare(d *state.Draft, group string, more int) error {
 	if more <= 0 {
 		return nil

@@ -16,7 +16,7 @@ type Limit struct {
 	Setting string
 }
 
-// Admit returns a *model.QuotaError if a group may not have so much more of a resource.
+// Admit returns a *model.QuotaError if a group may not use the given additional amount of a resource.
 func (l Limit) Admit(s *state.State, quotas model.Quotas, group string, more int) error {
 	key := model.UsageKey{Group: group, Resource: l.Resource}
 	quota, hasQuota := quotas[key]
@@ -33,7 +33,7 @@ func (l Limit) Admit(s *state.State, quotas model.Quotas, group string, more int
 	return nil
 }
 
-// Full reports whether one more would pass the limit.
+// Full reports whether all groups together have reached the limit.
 func (l Limit) Full(s *state.State) bool { return s.Usage.Total(l.Resource) >= l.Most }
 
 func (l Limit) fits(s *state.State, group string, more int) bool {
@@ -51,9 +51,10 @@ func AdmitMemory(s *state.State, c *model.Config, group string) error {
 	return AdmitBytes(s, c, group, 1)
 }
 
-// AdmitBytes is AdmitMemory for a request that can be large.
+// AdmitBytes is like AdmitMemory, for a request that needs the given number of bytes.
 func AdmitBytes(s *state.State, c *model.Config, group string, more int) error {
 	key := model.UsageKey{Group: group, Resource: model.ResourceMemory}
+	// Previous checkpoints do not count, because FormerInExcess evicts them when needed.
 	needed := s.Usage.Of(key.Resource, group) - s.FormerBytes(group) + more
 	if quota, hasQuota := c.Quotas[key]; hasQuota && needed > quota {
 		return Refuse(s, key, "its quota max_memory is %.4g MiB", float64(quota)/(1<<20))
@@ -70,8 +71,8 @@ func AdmitBytes(s *state.State, c *model.Config, group string, more int) error {
 	return Refuse(s, key, "it has used up its share of the service's memory limit of %d MiB", use.Limit>>20)
 }
 
-// FormerInExcess returns a former value that must make room, or nil. It is one of a group above its quota of
-// memory, or of the largest group while the service is short of memory.
+// FormerInExcess returns a previous checkpoint value to delete, or nil. It takes one from a group that is above its
+// memory quota, or from the largest group while the service is short of memory.
 func FormerInExcess(s *state.State, c *model.Config) *state.FormerCheckpoint {
 	var full []string
 	for a, quota := range c.Quotas {

@@ -1,8 +1,8 @@
-// Package quota has the one rule for what all groups share: when a resource is full, the group that has most of it is
-// refused or trimmed.
+// Package quota enforces the limits on the resources that all groups share. When a resource is exhausted, the group
+// that uses most of it is refused more, or loses its oldest history.
 //
-// What is in use cannot be taken away. So the smaller groups go on in a reserve, which is as large as the limit. No
-// group gets more than is left of that reserve, or two greedy groups would use it up.
+// Resources that are in use cannot be taken away, so the smaller groups may exceed the limit, using a reserve of the
+// same size. No group gets more than is left of that reserve, because two greedy groups would otherwise use it up.
 //
 // A history has no reserve. Its largest group loses its oldest records.
 //

@@ -8,11 +8,11 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// candidates is how many of the largest groups one cut looks at.
+// candidates is how many of the largest groups are considered when history must be deleted.
 const candidates = 100
 
-// Trim yields what a history must lose, until it is within its limits or the ledger entry is full. The caller must
-// delete each cut, or end the loop.
+// Trim yields the parts of a history to delete, until it is within its limits or the ledger entry is full. The caller
+// must delete each part, or end the loop.
 func Trim(d *state.Draft, h state.History, limits ...Limit) iter.Seq[state.Trim] {
 	exceeded := func(l Limit) bool { return d.Usage.Total(l.Resource) > l.Most }
 	return func(yield func(state.Trim) bool) {
@@ -51,8 +51,8 @@ func (l Limit) nextCut(s *state.State, h state.History) state.Trim {
 	return state.Trim{Record: h.Oldest(), Whole: true}
 }
 
-// MakeRoom runs a deletion at a group's expense. The audit and the events do not name the command's author,
-// who may be of another group.
+// MakeRoom runs a deletion that frees some of a group's resources. It is not attributed to the author of the current
+// command, in the audit log or in events, because that author may belong to another group.
 func MakeRoom(d *state.Draft, at model.UsageKey, deletion func()) {
 	audit := d.OnPut
 	actor := d.Actor
@@ -64,7 +64,7 @@ func MakeRoom(d *state.Draft, at model.UsageKey, deletion func()) {
 	d.Trimmed = append(d.Trimmed, at)
 }
 
-// Level returns how much each group may keep, if the largest are trimmed until all amounts together fit.
+// FairShare returns how much each group may keep, if the largest are trimmed until all amounts together fit.
 func FairShare(amounts []int, limit int) int {
 	left := limit
 	for i, amount := range slices.Sorted(slices.Values(amounts)) {

@@ -8,7 +8,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// IgnoresAssignments reports whether a peer runs only what the service places on it.
+// IgnoresAssignments reports whether a peer ignores assignments, because it is a placed worker.
 func IgnoresAssignments(s *state.State, k model.PeerKey) bool {
 	return s.Peers.Get(state.PeerName(k)).Placed() && !s.Workloads.Of(k.Group).WatchOnly
 }

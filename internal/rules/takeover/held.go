@@ -6,7 +6,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// Placement asks two things about a subscription: whether a claim or an assignment holds it, and its highest token.
+// The functions in this file tell package placement whether a claim or an assignment reserves a subscription, and what
+// its highest fencing token is.
 
 // HeldByClaim reports whether a peer has an active claim on the subscription with the given record name.
 func HeldByClaim(s *state.State, name string) bool { return s.Claims.Get(name).Active() }

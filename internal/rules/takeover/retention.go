@@ -2,7 +2,8 @@ package takeover
 
 import "github.com/coordsvc/coordsvc/internal/state"
 
-// keptEnded limits the ended claims, and the ended assignments. keptNames limits the subscriptions in the latter.
+// keptEnded limits how many ended claims are kept, and likewise the ended assignments. keptNames limits the total
+// number of subscriptions in the ended assignments.
 const keptEnded, keptNames = 1000, 50_000
 
 // ForgetEnded deletes the oldest ended claims and assignments, once there are too many.
