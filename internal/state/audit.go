@@ -20,7 +20,8 @@ type AuditRecord struct {
 	// Group is "" if the changes belong to no group.
 	Group   string         `json:"group,omitempty"`
 	Changes []model.Change `json:"changes"`
-	// Unlogged is true until a leader has logged a record that a command wrote to the store.
+	// Unlogged is true for a record that a command-line tool wrote directly to the store, until a leader has written it
+	// to the log.
 	Unlogged bool `json:"unlogged,omitempty"`
 }
 
@@ -34,7 +35,7 @@ func (r *AuditRecord) size() int {
 	return size
 }
 
-// Audit is the table of audit records. The newest has the lowest name.
+// Audit is the table of audit records. Their keys are built so that the newest record sorts first.
 type Audit struct {
 	Table[*AuditRecord]
 
@@ -55,7 +56,7 @@ func (t *Audit) Newest() List[*AuditRecord] {
 	return List[*AuditRecord]{t.Len(), func(from string) iter.Seq2[string, *AuditRecord] { return t.From(from) }}
 }
 
-// History returns the records by age and group.
+// History returns a view of the table by age and group, which is used to delete the oldest records.
 func (t *Audit) History() History {
 	return History{rows: &t.Rows, byGroup: t.byGroup, newestFirst: true}
 }
@@ -69,7 +70,8 @@ func (d *Draft) PutAudit(by *model.Author, group string, changes []model.Change)
 	d.Audited = append(d.Audited, r)
 }
 
-// AddAudit adds a record to the audit in a store's records, for a ledger entry that no leader writes.
+// AddAudit adds an audit record to the encoded records of a store. It is for commands such as a restore, which change
+// the store without a leader.
 func AddAudit(records map[string][]byte, entry uint64, r AuditRecord) {
 	s := New()
 	var name string
@@ -78,7 +80,8 @@ func AddAudit(records map[string][]byte, entry uint64, r AuditRecord) {
 	records[s.Audit.StoredKey(name)] = s.codec.Pack(&r)
 }
 
-// AdoptAudit counts the records of AddAudit as this entry's own, so that they are logged once.
+// AdoptAudit marks the records that AddAudit has written as logged, and adds them to d.Audited, so that each is logged
+// exactly once.
 func (d *Draft) AdoptAudit() {
 	var unlogged []string
 	for name, r := range d.Audit.Backward() {

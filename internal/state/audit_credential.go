@@ -1,6 +1,7 @@
 package state
 
-// Credential is an entry of the token file, as the audit has last seen it. It admits no caller.
+// Credential is a copy of an entry of the token file, which the audit log keeps to detect changes. It is never used for
+// authentication.
 type Credential struct {
 	// Kind is token, service_account or identity.
 	Kind          string   `json:"kind"`
@@ -12,9 +13,10 @@ type Credential struct {
 	Claims        []string `json:"claims,omitempty"`
 	BindToPod     bool     `json:"bind_to_pod,omitempty"`
 	RateLimit     string   `json:"rate_limit,omitempty"`
-	// RightsAddUp is the file's setting. It matters only for identities.
+	// RightsAddUp is a copy of the token file's setting rights_add_up, which applies only to single sign-on identities.
 	RightsAddUp bool `json:"rights_add_up,omitempty"`
-	// CreatedAt and ExpiresAt are texts, because JSON has no time beyond the year 9999 in UTC, and the file has.
+	// CreatedAt and ExpiresAt are strings, because the token file may have times beyond the year 9999, which time.Time
+	// cannot encode as JSON.
 	CreatedAt string `json:"created_at,omitempty"`
 	ExpiresAt string `json:"expires_at,omitempty"`
 	// Fingerprint changes with the token's secret.

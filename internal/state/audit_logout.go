@@ -2,10 +2,11 @@ package state
 
 import "time"
 
-// Logouts are the dashboard sessions of one principal that have ended before their time.
+// Logouts lists the dashboard sessions that one user or token has logged out of, and that have not expired yet.
 type Logouts struct {
 	Sessions []Logout `json:"sessions"`
-	// AllUntil ends every session that expires by then. It stands for those that no longer fit into Sessions.
+	// AllUntil invalidates every session that expires by this time. It covers the logouts that no longer fit into
+	// Sessions.
 	AllUntil time.Time `json:"all_until,omitzero"`
 }
 

@@ -7,16 +7,17 @@ type BusOutage struct {
 	Since time.Time `json:"since"`
 }
 
-// BusTrouble spans the outages that follow each other closely, because each restarts the timeouts of the workers.
+// BusAlarm is the alarm about an unavailable message bus. Outages that follow each other closely count as one,
+// because each of them restarts the workers' heartbeat timeouts, and so delays crash detection.
 type BusAlarm struct {
 	ServiceAlarm
 
 	Raised bool `json:"raised,omitempty"`
-	// BackAt is zero while the bus is unavailable.
+	// BackAt is when the bus became available again. It is zero during an outage.
 	BackAt time.Time `json:"back_at,omitzero"`
 }
 
-// BusTroubles is the table of that single record.
+// BusAlarms is the table that holds the single BusAlarm.
 type BusAlarms struct{ Table[*BusAlarm] }
 
 func newBusAlarms() BusAlarms {
@@ -26,10 +27,10 @@ func newBusAlarms() BusAlarms {
 // Current returns the record, or nil.
 func (t *BusAlarms) Current() *BusAlarm { return t.Get(busOutageName) }
 
-// PutBusTrouble writes the record; nil removes it.
+// PutBusAlarm writes the record; nil removes it.
 func (d *Draft) PutBusAlarm(r *BusAlarm) { put(d, &d.BusAlarms.Table, busOutageName, r) }
 
-// BusOutages is the table of that single record.
+// BusOutages is the table that holds the single BusOutage.
 type BusOutages struct{ Table[*BusOutage] }
 
 const busOutageName = "current"
@@ -44,7 +45,8 @@ func (t *BusOutages) Current() *BusOutage { return t.Get(busOutageName) }
 // PutBusOutage writes the record; nil removes it.
 func (d *Draft) PutBusOutage(o *BusOutage) { put(d, &d.BusOutages.Table, busOutageName, o) }
 
-// Unheard counts a group's healthy peers whose heartbeats cannot arrive, because the bus is unavailable.
+// CountUnreachableOverBus counts a group's healthy peers whose heartbeats cannot arrive, because the bus is
+// unavailable.
 func (s *State) CountUnreachableOverBus(group string) int {
 	if s.BusOutages.Current() == nil {
 		return 0

@@ -24,11 +24,12 @@ type Draft struct {
 	QuietUntil time.Time
 	// Heard returns when a peer's newest heartbeat arrived, which is not stored. Read it with LastHeard.
 	Heard func(peer string) time.Time
-	// PreviousHeartbeat is when the peer whose heartbeat or timeout is being applied was heard before, or zero.
+	// PreviousHeartbeat is when the previous heartbeat arrived from the peer that is being updated, or zero if there
+	// was none.
 	PreviousHeartbeat time.Time
 	// Epoch is the epoch of the leader that writes the ledger entry.
 	Epoch uint64
-	// Size is how much the store takes in one ledger entry.
+	// Size selects the limits for the number of records and bytes in one ledger entry, which depend on the store.
 	Size EntrySize
 	// Cause is the W3C traceparent of the request that is being applied, or "". Emit copies it into events.
 	Cause string
@@ -47,7 +48,8 @@ type Draft struct {
 type entryChanges struct {
 	entry     table.Entry
 	idsIssued int
-	// Judged counts the comparisons of a worker with a subscription, which take time and write nothing.
+	// Comparisons counts how often placement has evaluated a worker for a subscription. That costs time without filling
+	// the entry, so it is limited separately.
 	Comparisons int
 	sideEffects
 }
@@ -62,9 +64,9 @@ type sideEffects struct {
 	decoded []*model.Event
 	// recipients[i] has the ids of the webhooks that must receive emitted[i].
 	recipients [][]string
-	// topics[i] is zero unless emitted[i] stands for a topic.
+	// topics[i] is the key of the alarm that emitted[i] begins or ends, or zero for any other event.
 	alarmKeys []AlarmKey
-	// orders[i] is that of emitted[i], if it has recipients.
+	// orders[i] is the position of emitted[i] in the webhooks' queues. It is set only if the event has recipients.
 	orders []QueueOrder
 	// writtenPeers and writtenElections name the records that the ledger entry wrote or deleted.
 	writtenPeers, writtenElections []string
@@ -74,15 +76,16 @@ type sideEffects struct {
 	takeoverGroups []string
 	// changedReplies names the peers that get a different heartbeat reply because of this ledger entry.
 	changedReplies []string
-	// These groups had their workload settings changed by this ledger entry.
+	// redeclared lists the groups whose workload settings this ledger entry has changed.
 	redeclared []string
-	// In these groups, a subscription began or ceased to be served, or a worker changed its address.
+	// rerouted lists the groups in which a subscription has started or stopped running, or a worker has changed its
+	// address.
 	rerouted []string
-	// These placements got a new owner or a new token in this ledger entry.
+	// granted has the placements that got a new owner or a new fencing token in this ledger entry.
 	granted []*Placement
 	// endedRuns become one record of the history when the ledger entry is closed.
 	endedRuns []Run
-	// endedSets do the same for watched runs.
+	// endedSets are the ended runs of watched workers. They also become one record of the history.
 	endedSets []RunSet
 	// changedUnsent names the changed records of the webhook queue. Each is encoded only once, when the ledger entry is
 	// closed.
@@ -99,15 +102,15 @@ type sideEffects struct {
 	TimeoutsOfRemoved map[string]time.Time
 	// BegunOrEnded are the rollouts that began, began again or ended in this ledger entry.
 	BegunOrEnded []*Rollout
-	// StepResults are those that this ledger entry stores.
+	// StepResults counts the steps that workers have reported in this ledger entry, for the metrics.
 	StepResults []StepResults
-	// Trimmed has a key for each time that a group lost history to make room.
+	// Trimmed has one element for each time that a group's oldest history was deleted to stay within a limit.
 	Trimmed []model.UsageKey
 	// Audited are the records that the ledger entry adds to the audit.
 	Audited []*AuditRecord
 }
 
-// LastHeard returns when a healthy peer's newest heartbeat arrived. Without Heard, it assumes that one has just now.
+// LastHeard returns when a healthy peer's newest heartbeat arrived. If d.Heard is nil, it returns the current time.
 func (d *Draft) LastHeard(p *Peer) time.Time {
 	if d.Heard == nil {
 		return d.Now
@@ -115,7 +118,7 @@ func (d *Draft) LastHeard(p *Peer) time.Time {
 	return model.Later(p.LastSeen, d.Heard(p.Name()))
 }
 
-// EndedSets returns the watched runs that the ledger entry adds to the history.
+// EndedWatchedRuns returns the watched runs that the ledger entry adds to the history.
 func (d *Draft) EndedWatchedRuns() []RunSet { return d.endedSets }
 
 // WrittenPeers returns the names of the peers that the ledger entry wrote or deleted.
@@ -131,10 +134,10 @@ func (d *Draft) TakeoverGroups() []string { return d.takeoverGroups }
 // more than once.
 func (d *Draft) ChangedReplies() []string { return d.changedReplies }
 
-// Redeclared returns the groups whose workload settings were changed by this ledger entry.
+// ChangedWorkloads returns the groups whose workload settings were changed by this ledger entry.
 func (d *Draft) ChangedWorkloads() []string { return d.redeclared }
 
-// Rerouted returns the groups whose map of owners this ledger entry may have changed. It may have duplicates.
+// ChangedOwnerMaps returns the groups whose map of owners this ledger entry may have changed. It may have duplicates.
 func (d *Draft) ChangedOwnerMaps() []string { return d.rerouted }
 
 // Granted returns the placements that got a new owner or a new token in this ledger entry.
@@ -185,5 +188,5 @@ func (d *Draft) Try(change func(*Draft) error) (err error) {
 // Emitted returns the events of the ledger entry.
 func (d *Draft) Emitted() []Event { return d.emitted }
 
-// Decoded returns the same events with all their fields.
+// DecodedEvents returns the events of the ledger entry as structs, in the same order as Emitted.
 func (d *Draft) DecodedEvents() []*model.Event { return d.decoded }

@@ -15,7 +15,8 @@ type dirty struct {
 	dirtyOrphans tree.Set
 	// dirtyPeers has the changed peers, in the order of their changes.
 	dirtyPeers []DirtyPeer
-	// dirtyAlarms names the peers whose alarms a crash loop has changed. One worker may have a thousand loops.
+	// dirtyAlarms names the peers whose alarms must be updated because a crash loop has changed. It is a set, because
+	// one worker may be part of a thousand loops.
 	dirtyAlarms tree.Set
 	// dirtyClaims names the claims that the rules must check again, because a related record has changed.
 	dirtyClaims tree.Set
@@ -24,7 +25,8 @@ type dirty struct {
 	// dirtyWatched names the groups whose watched rollout may have changed, and runChanges has what happened in each.
 	dirtyWatched tree.Set
 	runChanges   map[string][]RunChange
-	// dirtyRunSets names the records of watched runs that may be superseded.
+	// dirtyRunSets names the history records of watched runs that may be deleted, because newer runs may have replaced
+	// them.
 	dirtyRunSets tree.Set
 }
 
@@ -33,7 +35,8 @@ type dirty struct {
 type DirtyPeer struct {
 	Name    string
 	Changed []string
-	// OnlyStreaks is true if only the streaks of those need an update. End counts for them, unless it is nil.
+	// OnlyStreaks is true if only the crash streaks of the Changed subscriptions need an update. End, if not nil, is
+	// the process exit to count in those streaks.
 	OnlyStreaks bool
 	End         *ProcessEnd
 }
@@ -65,7 +68,8 @@ func (d *Draft) EnqueuePeer(name string, changed []string) {
 	d.enqueuePeer(DirtyPeer{Name: name, Changed: changed})
 }
 
-// EnqueueStreaks queues the crash streaks of some subscriptions of a peer. Pass the end to count, or nil.
+// EnqueueStreaks queues an update of the crash streaks of some of a peer's subscriptions. end is the process exit to
+// count, or nil.
 func (d *Draft) EnqueueStreaks(name string, subs []string, end *ProcessEnd) {
 	if len(subs) > 0 {
 		d.enqueuePeer(DirtyPeer{Name: name, Changed: subs, OnlyStreaks: true, End: end})
@@ -82,7 +86,7 @@ func (d *Draft) enqueuePeer(m DirtyPeer) {
 	d.dirtyPeers = append(d.dirtyPeers, m)
 }
 
-// EnqueueAlarms queues a peer for DirtyAlarms. It need not exist.
+// EnqueueAlarms queues a peer, so that the rules update its alarms. The peer's record may have been deleted.
 func (d *Draft) EnqueueAlarms(name string) { d.dirtyAlarms.Insert(name) }
 
 // DirtyAlarms pops and yields the names of the peers whose alarms must be updated.
@@ -109,7 +113,8 @@ func (d *Draft) DirtyOrphans() iter.Seq2[string, func(subscription string) bool]
 	}
 }
 
-// enqueueSharedWork queues the subscriptions that may be in conflict, in one group or for "" in all.
+// enqueueSharedWork queues the subscriptions that several peers list, so that the rules check them for conflicts. An
+// empty group selects all groups.
 func (d *Draft) enqueueSharedWork(group string) {
 	for _, k := range d.Peers.Subscriptions(group).From("") {
 		if d.Peers.Counter(d.Peers.subscriptionCounts, k.Group, k.Subscription) > 1 {
@@ -163,7 +168,7 @@ func (d *Draft) EnqueueAll() {
 		if p.Episode != nil || len(p.Drops) > 0 {
 			d.dirtyOrphans.Insert(name)
 		}
-		// A released leader has stored no alarm for such a peer.
+		// Older releases store no alarm record for such a peer, so the rules may have to create one.
 		if p.HasOrphans() || p.LastOfGroup || p.Overdue || p.Stuck != nil {
 			d.EnqueuePeer(name, nil)
 		}

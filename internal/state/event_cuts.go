@@ -2,8 +2,8 @@ package state
 
 import "slices"
 
-// Each group loses its events oldest first, but the groups do so at different times. So the journal is complete only
-// after the newest entry that has lost one.
+// Old events are deleted separately for each group, oldest first. So the event journal is known to be complete only
+// after the newest ledger entry from which an event was deleted.
 
 // JournalCut records how far the journal was trimmed: the newest ledger entry of which an event was deleted.
 type JournalCut struct {
@@ -26,7 +26,7 @@ func (t *JournalCuts) newest() uint64 {
 	return 0
 }
 
-// History returns the records by age and group.
+// History returns a view of the table by age and group, which is used to delete the oldest events.
 func (e *Events) History() History { return History{rows: &e.Rows, byGroup: e.byGroup} }
 
 // ForgetEvents deletes events from the journal.
@@ -47,11 +47,11 @@ func (d *Draft) ForgetEvents(c Trim) {
 	}
 }
 
-// CutSince reports whether the journal has dropped events of a ledger entry, or of a later one.
+// TrimmedSince reports whether the journal has dropped events of a ledger entry, or of a later one.
 func (s *State) TrimmedSince(entry uint64) bool { return entry <= s.JournalCuts.newest() }
 
-// HasEventsSince reports whether a ledger entry had events, and some groups have lost none from there on. Without
-// groups, it asks for all.
+// HasEventsSince reports whether the journal still has all events of the given groups from a ledger entry on, so that a
+// stream can resume there. Without groups, it checks all groups.
 func (s *State) HasEventsSince(entry uint64, groups ...string) bool {
 	if !s.TrimmedSince(entry) { // older releases and restores delete events without recording that
 		return s.Events.Get(SortableUint(entry)) != nil

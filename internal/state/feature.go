@@ -8,7 +8,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state/table"
 )
 
-// Feature is something in use that an older release would refuse or lose.
+// Feature is a capability of coordsvc whose records an older release would reject or lose. `store check` uses it to
+// warn before a downgrade.
 type Feature struct {
 	Name string `json:"name"`
 	// Since is the first release that has it.
@@ -18,7 +19,8 @@ type Feature struct {
 	Remedy string `json:"remedy,omitempty"`
 }
 
-// FeaturesInUse is the stored record of the features. It has their words, so that an older version can print them.
+// FeaturesInUse lists the features that the store's records use. It includes their descriptions, so that an older
+// version can print those that it does not know.
 type FeaturesInUse struct {
 	InUse []Feature `json:"in_use"`
 }
@@ -32,7 +34,8 @@ func newFeatureLog() FeatureLog {
 	return FeatureLog{newTable[FeaturesInUse](extensionPrefix + "features")}
 }
 
-// Stored returns the features that the newest leader found in use. A released leader does not update them.
+// Stored returns the features that the most recent leader found in use. Leaders of older releases may not have updated
+// the list.
 func (t *FeatureLog) Stored() []Feature {
 	if r := t.Get(featuresName); r != nil {
 		return r.InUse
@@ -40,12 +43,12 @@ func (t *FeatureLog) Stored() []Feature {
 	return nil
 }
 
-// Lists reports whether the newest leader found a feature in use.
+// IsInUse reports whether the newest leader found a feature in use.
 func (t *FeatureLog) IsInUse(name string) bool {
 	return slices.ContainsFunc(t.Stored(), func(f Feature) bool { return f.Name == name })
 }
 
-// usage counts the records of a table that use a feature.
+// featureUsage counts the records of a table that use a feature.
 type featureUsage struct {
 	feature *Feature
 	uses    func(name string, r any) bool
@@ -59,7 +62,7 @@ func addFeature[R any](t *Table[*R], f Feature, uses func(*R) bool) {
 	)
 }
 
-// addFeatureOf adds a feature that is in use while one record exists.
+// addFeatureForRecord registers a feature that counts as in use as long as the named record exists.
 func addFeatureForRecord[R any](t *Table[*R], record string, f Feature) {
 	t.usages = append(
 		t.usages,
@@ -81,12 +84,12 @@ func countUsages(t *anyTable, s *State, name string, old, r any) {
 	}
 }
 
-// Use is a feature, with the number of records that use it.
+// FeatureUse is a feature, with the number of records that use it.
 type FeatureUse struct {
 	Feature
 
 	Records int
-	// Examples names up to so many of those records. It reads the whole table.
+	// Examples returns the names of up to limit records that use the feature. It scans the whole table.
 	Examples func(limit int) []string
 }
 
@@ -119,7 +122,7 @@ func labelOf(name string, record any) string {
 	return strings.Join(Parts(name), "/")
 }
 
-// Uses returns each feature that this version knows, also those without records.
+// FeatureUses returns each feature that this version knows, also those without records.
 func (s *State) FeatureUses() (all []FeatureUse) {
 	for _, t := range s.tables() {
 		all = append(all, featureUsesOf(t)...)
@@ -135,7 +138,7 @@ func (s *State) NewerFeatures() []Feature {
 	})
 }
 
-// CheckFeatures fails if the store uses a feature that this version lacks, and must not do without.
+// CheckFeatures returns an error if the store uses a feature that this version lacks and cannot safely ignore.
 func (s *State) CheckFeatures() error {
 	for _, f := range s.NewerFeatures() {
 		if f.Remedy != "" {

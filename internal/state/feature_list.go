@@ -30,13 +30,15 @@ func (r Release) Has(f Feature) bool {
 	return since >= 0 && since <= slices.Index(Releases(), r)
 }
 
-// Encryption names the feature that hides others from a reader without the key.
+// Encryption is the name of the feature for encrypted records. A reader without the key cannot see which other features
+// those records use.
 const Encryption = "encryption"
 
-// CheckpointsFeature names the feature without which steps stop.
+// CheckpointsFeature is the name of the feature for checkpoints. Step handlers stop working on a release that lacks it.
 const CheckpointsFeature = "checkpoints"
 
-// listFeatures is the list of all features that show in records. A name is stored, and must never change.
+// registerFeatures registers every feature that can be detected from the stored records. The names are stored, so they
+// must never change.
 func (s *State) registerFeatures() {
 	s.registerPlacementFeatures()
 	addFeature(&s.Peers.Table, Feature{

@@ -16,8 +16,8 @@ type List[T any] struct {
 	From func(sortKey string) iter.Seq2[string, T]
 }
 
-// Ranked prefixes every sort key of a list with rank. If such lists are merged, all records of a lower rank come first.
-// All ranks must have the same length.
+// WithRank prefixes every sort key of a list with rank. If such lists are merged, all records of a lower rank come
+// first. All ranks must have the same length.
 //
 //go:noinline
 func (l List[T]) WithRank(rank string) List[T] {

@@ -9,14 +9,16 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state/table"
 )
 
-// AlarmKey is one kind of alarm in one group. A webhook with a format has at most one waiting message for each.
+// AlarmKey identifies one kind of alarm in one group, and is used to deduplicate messages. A chat or pager has at most
+// one queued message for each key.
 type AlarmKey struct {
 	// Alarm is the type of event that raises it.
 	Alarm model.EventType `json:"alarm"`
 	Group string          `json:"group"`
 }
 
-// storedAlarmKey hides the newer alarms from version c0572bf, whose sender would panic. It sends their events instead.
+// storedAlarmKey is the stored form of an AlarmKey. Newer kinds of alarm go into the field Later, because release
+// c0572bf would panic on them. That release then sends them as plain events.
 type storedAlarmKey struct {
 	plainAlarmKey
 
@@ -38,7 +40,7 @@ func (t AlarmKey) MarshalJSON() ([]byte, error) {
 	return json.Marshal(plainAlarmKey(t))
 }
 
-// UnmarshalJSON leaves a topic zero if this version does not know its alarm.
+// UnmarshalJSON leaves the key zero if this version does not know its kind of alarm.
 func (t *AlarmKey) UnmarshalJSON(text []byte) error {
 	var stored storedAlarmKey
 	err := json.Unmarshal(text, &stored)
@@ -49,7 +51,8 @@ func (t *AlarmKey) UnmarshalJSON(text []byte) error {
 	return err
 }
 
-// IsZero is true for an event that is sent by itself.
+// IsZero reports whether the key is unset, which means that its event is sent individually, and not as part of an alarm
+// message.
 func (t AlarmKey) IsZero() bool { return t == AlarmKey{} }
 
 func (r *Unsent) alarmIndexKeys(keys *table.Keys) {
@@ -63,7 +66,8 @@ func (r *Unsent) alarmIndexKeys(keys *table.Keys) {
 	}
 }
 
-// topicKeys sorts the delivered messages of a topic, the newest first.
+// alarmIndexKeys generates the index keys that find an alarm's pending message, and its delivered messages, newest
+// first.
 func (r *Delivery) alarmIndexKeys(keys *table.Keys) {
 	switch {
 	case r.AlarmKey.IsZero():
@@ -75,7 +79,7 @@ func (r *Delivery) alarmIndexKeys(keys *table.Keys) {
 	}
 }
 
-// WithAlarmKey yields the keys of a webhook's unsent events that stand for a topic.
+// WithAlarmKey yields the keys of a webhook's unsent events that will become alarm messages.
 func (t *UnsentEvents) WithAlarmKey(webhook string) iter.Seq[string] {
 	return func(yield func(string) bool) {
 		for key := range t.KeysUnder(t.byAlarmKey, webhook) {
@@ -87,14 +91,14 @@ func (t *UnsentEvents) WithAlarmKey(webhook string) iter.Seq[string] {
 	}
 }
 
-// HasAlarmKey reports whether WithAlarmKey yields an event.
+// HasAlarmKey reports whether a queued event will become an alarm message.
 func (t *UnsentEvents) HasAlarmKey(eventKey string) bool {
 	number, at := parseEventKey(eventKey)
 	r := t.Get(number)
 	return r != nil && !r.AlarmKeys[at].IsZero()
 }
 
-// WithAlarmKey yields a webhook's pending deliveries that stand for a topic.
+// WithAlarmKey yields a webhook's pending deliveries of alarm messages.
 func (t *Deliveries) WithAlarmKey(webhook string) iter.Seq[*Delivery] {
 	return func(yield func(*Delivery) bool) {
 		for key := range t.KeysUnder(t.byAlarmKey, webhook, DeliveryPending) {
@@ -105,12 +109,13 @@ func (t *Deliveries) WithAlarmKey(webhook string) iter.Seq[*Delivery] {
 	}
 }
 
-// About returns a webhook's pending or newest delivered message about a topic, or nil.
+// MessageAbout returns a webhook's pending or newest delivered message about an alarm, depending on status, or nil.
 func (t *Deliveries) MessageAbout(webhook string, alarmKey AlarmKey, status string) *Delivery {
 	return firstRecord(&t.Table, t.byAlarmKey, webhook, status, alarmKey.Group, string(alarmKey.Alarm))
 }
 
-// ToldOpen returns the topics whose last message to a webhook has said that their alarm is open.
+// AlarmsReportedOpen returns the alarms that were still open according to the last message that a webhook received
+// about them.
 func (t *Deliveries) AlarmsReportedOpen(webhook string) (topics []AlarmKey) {
 	for key := range t.KeysUnder(t.byAlarmKey, webhook, DeliveryDelivered) {
 		if r := t.Get(LastPart(key)); r.Told > 0 && t.MessageAbout(webhook, r.AlarmKey, DeliveryDelivered) == r {
@@ -133,7 +138,8 @@ func (t *Deliveries) OldestUnneeded(webhook string) *Delivery {
 	return t.Get(LastPart(oldest))
 }
 
-// HasUnsent reports whether an event of a topic waits for its first attempt. It includes the open ledger entry.
+// HasUnsent reports whether an event about an alarm is queued for a webhook, including the events of the ledger entry
+// that is being built.
 func (d *Draft) HasUnsent(webhook string, alarmKey AlarmKey) bool {
 	for i, to := range d.recipients {
 		if d.alarmKeys[i] == alarmKey && slices.Contains(to, webhook) {
@@ -144,5 +150,5 @@ func (d *Draft) HasUnsent(webhook string, alarmKey AlarmKey) bool {
 	return found
 }
 
-// SetAlarmKey makes the event that is being emitted stand for a topic. Only Recipients may call it.
+// SetAlarmKey sets the alarm that the event being emitted belongs to. Only the Recipients callback may call it.
 func (d *Draft) SetAlarmKey(alarmKey AlarmKey) { d.alarmKeys[len(d.alarmKeys)-1] = alarmKey }

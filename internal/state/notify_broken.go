@@ -13,11 +13,11 @@ const (
 	AllAlarms = "subscription.*"
 	// DisabledByRequest is the DisabledReason of a webhook that a person has disabled.
 	DisabledByRequest = "disabled by request"
-	// BrokenAfter is how long a message about an alarm may fail.
+	// BrokenAfter is how long the delivery of an alarm message may keep failing before its webhook counts as broken.
 	BrokenAfter = 2 * time.Minute
 )
 
-// ForPeople reports whether a webhook is a chat, a pager, or a template with the default filter. A template with
+// NotifiesPeople reports whether a webhook is a chat, a pager, or a template with the default filter. A template with
 // other types probably starts a program.
 func (w *Webhook) NotifiesPeople() bool {
 	if w.Format == FormatTemplate {
@@ -29,7 +29,7 @@ func (w *Webhook) NotifiesPeople() bool {
 // InUse is false for a webhook that a person has deleted or disabled.
 func (w *Webhook) InUse() bool { return !w.Deleted && w.DisabledReason != DisabledByRequest }
 
-// BreaksAt returns from when a webhook for people counts as broken, or zero if nothing is wrong with it.
+// BrokenFrom returns the time from which a chat or pager webhook counts as broken, or zero if it has no problem.
 func (w *Webhook) BrokenFrom() time.Time {
 	switch {
 	case !w.NotifiesPeople() || !w.InUse():
@@ -65,7 +65,8 @@ func (t *Webhooks) AlarmChanges(now time.Time) iter.Seq[*Webhook] {
 	return due(&t.Table, t.byAlarmChange, now)
 }
 
-// BrokenOf lists the broken webhooks that have an Owner, the oldest first. The owner "" is the service's admin.
+// BrokenOf lists the broken webhooks of one team's group, the oldest first. The owner "" selects the webhooks that an
+// admin has registered.
 func (t *Webhooks) BrokenOf(owner string) List[*Webhook] {
 	return listOf(t.Span(t.broken, owner), t.ReadSortKey)
 }

@@ -6,10 +6,11 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state/table"
 )
 
-// Rank says which events a webhook gets first. A full queue drops those of the highest rank.
+// Rank is the priority of an event in a webhook's queue. Lower ranks are sent first, and a full queue drops the highest
+// rank first.
 type Rank int8
 
-// The ranks. What an older version has queued is ordinary.
+// The ranks, from the most urgent to the least. Events that an older version has queued have RankOrdinary.
 const (
 	RankAlarm Rank = iota - 2
 	RankCrash
@@ -23,10 +24,11 @@ func (r Rank) key() string { return string(rune('1' + r - RankAlarm)) }
 // rankManual sorts a retry that an operator asked for before all ranks.
 const rankManual = "0"
 
-// Order is an event's place among the others in a webhook's queue.
+// QueueOrder determines when an event is sent, relative to the other events in a webhook's queue.
 type QueueOrder struct {
 	Rank Rank `json:"rank,omitempty"`
-	// OrderKey is the same for the beginning and the end of an orphan or alarm. It is "" for other events.
+	// OrderKey is shared by the events that begin and end one orphan or alarm, so that they are delivered in order. It
+	// is "" for other events.
 	OrderKey string `json:"matter,omitempty"`
 }
 
@@ -62,7 +64,8 @@ func (t *UnsentEvents) OrderOf(eventKey string) QueueOrder {
 	return QueueOrder{}
 }
 
-// OfRank yields the keys of a webhook's queued events of one rank, oldest first. It yields no ordinary ones.
+// OfRank yields the keys of a webhook's queued events of one rank, oldest first. Events with RankOrdinary are not
+// indexed, so it yields nothing for that rank.
 func (t *UnsentEvents) OfRank(webhook string, rank Rank) iter.Seq[string] {
 	return eventKeys(t.KeysUnder(t.byRank, webhook, rank.key()))
 }
@@ -74,7 +77,7 @@ func (t *UnsentEvents) NewestOfRank(webhook string, rank Rank) string {
 	return eventKey
 }
 
-// OfOrderKey yields the keys of a webhook's queued events about a matter, oldest first.
+// OfOrderKey yields the keys of a webhook's queued events about one orphan or alarm, oldest first.
 func (t *UnsentEvents) OfOrderKey(webhook, orderKey string) iter.Seq[string] {
 	return eventKeys(t.KeysUnder(t.byOrderKey, webhook, orderKey))
 }
@@ -110,7 +113,7 @@ func (t *Deliveries) Waiting(webhook string) iter.Seq[*Delivery] {
 	return t.selectByPrefix(t.bySchedule, webhook)
 }
 
-// Manual yields the deliveries that an operator waits for, the earliest first.
+// ManualRetries yields a webhook's pending deliveries that an operator has retried by hand, the earliest first.
 func (t *Deliveries) ManualRetries(webhook string) iter.Seq[*Delivery] {
 	return t.selectByPrefix(t.bySchedule, webhook, rankManual)
 }
@@ -126,7 +129,7 @@ func (t *Deliveries) LastOfRank(webhook string, rank Rank) *Delivery {
 	return t.Get(LastPart(key))
 }
 
-// OfOrderKey yields a webhook's pending deliveries about a matter, in the order of their events.
+// OfOrderKey yields a webhook's pending deliveries about one orphan or alarm, in the order of their events.
 func (t *Deliveries) OfOrderKey(webhook, orderKey string) iter.Seq[*Delivery] {
 	return t.selectByPrefix(t.byOrderKey, webhook, orderKey)
 }

@@ -33,7 +33,7 @@ func (s *Silence) End() time.Time {
 	return s.Until
 }
 
-// Active reports whether the silence is in force at the given time.
+// Active reports whether the silence applies at the given time.
 func (s *Silence) Active(now time.Time) bool { return now.Before(s.End()) }
 
 // Silences is the table of active and recently ended silences, keyed by id.
@@ -72,8 +72,8 @@ func (d *Draft) PutSilence(s *Silence) { put(d, &d.Silences.Table, s.ID, s) }
 // ForgetSilence removes a silence's record.
 func (d *Draft) ForgetSilence(id string) { put(d, &d.Silences.Table, id, nil) }
 
-// Withheld is the beginning or the end of an alarm or orphan that a silence suppressed. If it still holds when the
-// silence ends, the event is sent then.
+// WithheldEvent is an event that a silence has suppressed, and that begins or ends an alarm or an orphan. If it is
+// still true when the silence ends, it is sent then.
 type WithheldEvent struct {
 	Silence string          `json:"silence"`
 	At      string          `json:"at"`
@@ -81,9 +81,10 @@ type WithheldEvent struct {
 	// PendingWebhooks lists the webhooks that have yet to get the event. It is set only if there were too many for one
 	// ledger entry.
 	PendingWebhooks []string `json:"to,omitempty"`
-	// Known is true for a beginning whose trouble the receivers may know from another event.
+	// Known is true if the event begins a problem that the receivers may already know from another event.
 	Known bool `json:"known,omitempty"`
-	// End is true for an end. OnlyTopics is true if only messages to people may have told of its beginning.
+	// End is true if the event ends an alarm or orphan. OnlyTopics is true if only chats and pagers may have been told
+	// of the beginning, so that only they need the end.
 	End        bool `json:"end,omitempty"`
 	OnlyTopics bool `json:"only_topics,omitempty"`
 
@@ -125,13 +126,14 @@ func newWithheld() WithheldEvents {
 	return t
 }
 
-// HasEndLike reports whether a silence has suppressed an end of the same type and group.
+// HasSimilarEnd reports whether the silence has already suppressed an ending event of the same type and group as w.
 func (t *WithheldEvents) HasSimilarEnd(w *WithheldEvent) bool {
 	_, found := t.FirstUnder(t.ends, w.Silence, w.Parsed.Data.Group, string(w.Parsed.Type))
 	return found
 }
 
-// AboutPeer returns a peer's suppressed beginnings that have not been sent to any webhook yet.
+// AboutPeer returns the suppressed events that begin an alarm or orphan of a peer, and that no webhook has received
+// yet.
 func (t *WithheldEvents) AboutPeer(peer string) (all []*WithheldEvent) {
 	for name := range t.KeysUnder(t.byPeer, Parts(peer)...) {
 		all = append(all, t.Get(name))

@@ -16,9 +16,9 @@ type Unsent struct {
 	// To lists, for each event of the ledger entry, the ids of the webhooks that have yet to receive it. The key is the
 	// event's index.
 	To map[int][]string `json:"to"`
-	// AlarmKeys has the same keys, for the events that stand for a topic.
+	// AlarmKeys has the alarm of each event that belongs to one, keyed by the event's index.
 	AlarmKeys map[int]AlarmKey `json:"topics,omitempty"`
-	// Orders has them too, unless an event's is zero.
+	// Orders has each event's queue order, keyed by the event's index. Zero values are omitted.
 	Orders map[int]QueueOrder `json:"orders,omitempty"`
 }
 

@@ -25,12 +25,14 @@ type Webhook struct {
 	CreatedAt      time.Time         `json:"created_at"`
 	UpdatedAt      time.Time         `json:"updated_at"`
 	Secret         string            `json:"secret"`
-	// Format is "" for a receiver of the events themselves. RoutingKey is the secret of PagerDuty's integration.
+	// Format names the kind of chat or pager, and is "" for a receiver of raw JSON events. RoutingKey is the secret key
+	// of a PagerDuty integration.
 	Format     Format `json:"format,omitempty"`
 	RoutingKey string `json:"routing_key,omitempty"`
-	// Template is the JSON body of the format template.
+	// Template is the request body with placeholders, if Format is FormatTemplate.
 	Template string `json:"template,omitempty"`
-	// RemindEvery repeats the message about an open alarm. Concurrency limits the calls at once. Both may be 0.
+	// RemindEvery is the interval at which the message about an open alarm is repeated. Concurrency limits the
+	// simultaneous requests. 0 means that the setting is not used.
 	RemindEvery time.Duration `json:"remind_every_ns,omitempty"`
 	Concurrency int           `json:"concurrency,omitempty"`
 	// Dropped counts the deliveries for which its queue had no room. DroppedAt is the time of the last.
@@ -47,22 +49,24 @@ type Webhook struct {
 	LastFailureAt time.Time `json:"last_failure_at,omitzero"`
 	// PausedUntil is the end of the pause that the receiver has asked for with Retry-After. It may be in the past.
 	PausedUntil time.Time `json:"paused_until,omitzero"`
-	// AlarmWaitsSince is since when a message about an alarm has failed to reach the receiver, or zero.
+	// AlarmWaitsSince is when the delivery of an alarm message began to fail, or zero if none is failing.
 	AlarmWaitsSince time.Time `json:"alarm_waits_since,omitzero"`
-	// BrokenSince is set from the event webhook.broken to its end.
+	// BrokenSince is when the alarm webhook.broken was raised, or zero if that alarm is not open.
 	BrokenSince time.Time `json:"broken_since,omitzero"`
-	// Behind is true from a change of a webhook with a format, until it has a message for each alarm that it may have
-	// missed. NewReceiver is true meanwhile if the earlier messages went elsewhere.
+	// Behind is true after a chat or pager was changed, until a message is queued for each alarm that it may have
+	// missed. NewReceiver is true during that time if the change points the webhook at another receiver.
 	Behind      bool `json:"behind,omitempty"`
 	NewReceiver bool `json:"new_receiver,omitempty"`
 	// Deleted is true after an operator deleted the webhook. The record stays until the rules have removed its
 	// deliveries.
 	Deleted bool `json:"deleted,omitempty"`
-	// OfTeam is true if a caller that is bound to groups has registered it. Such callers reach no other webhook.
+	// OfTeam is true if a caller whose token is restricted to certain groups has registered the webhook. Such callers
+	// can access only webhooks with this flag.
 	OfTeam bool `json:"of_team,omitempty"`
 }
 
-// Owner returns the group whose usage and audit have a team's webhook, and "" for any other webhook.
+// Owner returns the group to which a team's webhook is attributed in quotas and in the audit log. It returns "" for any
+// other webhook.
 func (w *Webhook) Owner() string {
 	if w == nil || !w.OfTeam || len(w.Groups) == 0 {
 		return ""
@@ -70,7 +74,8 @@ func (w *Webhook) Owner() string {
 	return w.Groups[0]
 }
 
-// Format names a service for people. The URL of such a webhook is a secret.
+// Format selects the message format of a webhook, such as Slack's. The URL of a webhook with a format is treated as a
+// secret.
 type Format string
 
 // The formats.
@@ -111,7 +116,7 @@ func newWebhooks() Webhooks {
 // Deleted yields the ids of the deleted webhooks whose records still exist.
 func (t *Webhooks) Deleted() iter.Seq[string] { return t.KeysUnder(t.deleted) }
 
-// FirstBehind returns a webhook that is Behind, or nil.
+// FirstNeedingCatchUp returns a webhook that may have missed alarms because it was changed, or nil.
 func (t *Webhooks) FirstNeedingCatchUp() *Webhook { return firstRecord(&t.Table, t.behind) }
 
 // PutWebhook writes an endpoint's record.
@@ -127,7 +132,7 @@ type Delivery struct {
 
 	ID        string `json:"id"`
 	WebhookID string `json:"webhook_id"`
-	// Owner is its webhook's.
+	// Owner is a copy of Webhook.Owner: the group whose quota this record counts against.
 	Owner string `json:"owner,omitempty"`
 	// At is the event's position in the event log, as an EventKey. It is "" for a test delivery.
 	At             string          `json:"at,omitempty"`
@@ -146,21 +151,22 @@ type Delivery struct {
 	FailuresInARow int       `json:"series,omitempty"`
 	AttemptCount   int       `json:"attempt_count,omitempty"`
 	Attempts       []Attempt `json:"attempts,omitempty"`
-	// ExtraAt is the time of the last attempt that was made early because the endpoint works.
+	// ExtraAt is the time of the last retry that was made ahead of schedule, because another delivery to the endpoint
+	// had succeeded.
 	ExtraAt time.Time `json:"extra_at,omitzero"`
-	// Reminder is true if it only repeats the last message about its Topic.
+	// Reminder is true if the delivery only repeats the last message about its alarm.
 	Reminder bool `json:"reminder,omitempty"`
-	// CatchesUp is true if no event has caused it, but a change of its webhook.
+	// CatchesUp is true if the delivery tells a new or changed webhook about an alarm that it has missed.
 	CatchesUp bool `json:"catches_up,omitempty"`
 	// Degraded is true if the message said that the group still worked in part. Escalated is true while the second
 	// PagerDuty incident, for a group that has gone down since, may be open.
 	Degraded  bool `json:"degraded,omitempty"`
 	Escalated bool `json:"escalated,omitempty"`
-	// AlarmKey is set for an alarm to a webhook with a format. Such a message is worded when it is sent, and Told is
-	// how many alarms were open then.
+	// AlarmKey is set if the delivery is an alarm message to a chat or pager. Its text is composed when it is sent, and
+	// Told is how many alarms of that kind were open then.
 	AlarmKey AlarmKey `json:"topic,omitzero"`
 	Told     int      `json:"told,omitempty"`
-	// ToldThrough is the newest ledger entry at that time, or 0 if that is unknown.
+	// ToldThrough is the number of the newest ledger entry when the message was composed, or 0 if that is unknown.
 	ToldThrough uint64 `json:"told_through,omitempty"`
 	// FirstToldAt is when the first message about the open alarm was sent, or zero if that is unknown.
 	FirstToldAt time.Time `json:"first_told_at,omitzero"`
@@ -182,7 +188,7 @@ type Attempt struct {
 	TimedOut bool `json:"timed_out,omitempty"`
 }
 
-// LastAttempt returns the zero value if there was none.
+// LastAttempt returns the most recent attempt, or the zero value if there was none.
 func (r *Delivery) LastAttempt() Attempt {
 	if len(r.Attempts) == 0 {
 		return Attempt{}
@@ -269,7 +275,7 @@ func (t *Deliveries) Count(webhook, status string) int {
 	return t.Counter(t.counts, webhook, status)
 }
 
-// PutDelivery writes a delivery's record, at the expense of its webhook's owner.
+// PutDelivery writes a delivery's record, and attributes it to the group that owns its webhook.
 func (d *Draft) PutDelivery(r *Delivery) {
 	r.Owner = d.Webhooks.Get(r.WebhookID).Owner()
 	put(d, &d.Deliveries.Table, r.ID, r)

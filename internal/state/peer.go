@@ -23,16 +23,17 @@ type Peer struct {
 	// LastSeen is when the peer's last heartbeat arrived, or zero if it has never sent one. It is refreshed only when
 	// something else in the record changes. Package presence has the current value.
 	LastSeen time.Time `json:"heard,omitzero"`
-	// OverBus tells the next leader that the peer cannot be heard while the bus is down. A heartbeat over HTTP clears
-	// it only when something else in the record changes.
+	// OverBus is true if the peer sends its heartbeats over the message bus. It tells a new leader that the peer cannot
+	// be heard while the bus is down. A heartbeat over HTTP clears it only when something else in the record changes.
 	OverBus bool `json:"over_bus,omitempty"`
-	// KnownTimeout is the longest heartbeat timeout that the process may still go by. It is 0 for the one that the
-	// service sets without the workload. NextTimeout is a shorter one that the process has yet to confirm.
+	// KnownTimeout is the longest heartbeat timeout that the worker may still be relying on, or 0 for the service's
+	// configured timeout. NextTimeout is a shorter timeout that the worker has yet to acknowledge.
 	KnownTimeout time.Duration `json:"known_timeout_ns,omitempty"`
 	NextTimeout  *NextTimeout  `json:"next_timeout,omitempty"`
-	// DisconnectedAt is when the connection of its held heartbeat closed, before it last timed out. It may be zero.
+	// DisconnectedAt is when the peer's long-poll connection closed before its last timeout, or zero.
 	DisconnectedAt time.Time `json:"disconnected_at,omitzero"`
-	// DirectIncarnation is the process whose newest lifeline was direct. A lifeline outlasts a leader.
+	// DirectIncarnation is the incarnation whose newest lifeline, the connection that reveals a crash, reached the
+	// service without a proxy. It is stored because a lifeline can outlast a leader.
 	DirectIncarnation string `json:"direct_incarnation,omitempty"`
 
 	// Incarnation identifies the current process under this instance id. It is "" if the peer sends none.
@@ -46,7 +47,7 @@ type Peer struct {
 	RestartStamp time.Time `json:"began,omitzero"`
 	// StartedAt is when the first heartbeat of the incarnation arrived.
 	StartedAt time.Time `json:"started_at,omitzero"`
-	// RunStarts belongs to OpenRuns.
+	// RunStarts records when the peer started each of its subscriptions. Read it with OpenRuns.
 	RunStarts RunStarts `json:"run_starts,omitzero"`
 	// Crashes is written only by version 523d3a9, which counts crashes for each peer.
 	Crashes *Crashes `json:"crashes,omitempty"`
@@ -73,9 +74,11 @@ type Peer struct {
 	Cordon *Cordon `json:"cordon,omitempty"`
 	// UncordonedAt is when the newest cordon was withdrawn, or zero.
 	UncordonedAt time.Time `json:"uncordoned_at,omitzero"`
-	// Setback is set once a move that was meant to improve the spread has ended badly there. It outlasts a restart.
+	// Setback is set once a move to this worker for rebalancing has failed, which makes balancing avoid the worker for
+	// a while. It outlasts a restart.
 	Setback *Setback `json:"setback,omitempty"`
-	// Transient is true for one run of a job, as long as nothing has gone wrong. See rules/peers/transient.go.
+	// Transient is true if the peer is a single run of a short-lived job, and nothing has gone wrong with it. See
+	// rules/peers/transient.go.
 	Transient bool `json:"transient,omitempty"`
 
 	// Drains counts the drains that the peer has begun.
@@ -114,7 +117,8 @@ type Peer struct {
 	Episode *Episode `json:"episode,omitempty"`
 }
 
-// NextTimeout is a heartbeat timeout that all replies have from a revision of the subscription list on.
+// NextTimeout is a new heartbeat timeout. Every heartbeat response from the given revision on tells the worker about
+// it.
 type NextTimeout struct {
 	Timeout  time.Duration `json:"timeout_ns"`
 	Revision uint64        `json:"revision"`
@@ -167,7 +171,8 @@ type Drain struct {
 	// it may be meant for the peer's previous process. If the peer keeps working after the drain deadline, it becomes
 	// healthy again.
 	Unconfirmed bool `json:"unconfirmed,omitempty"`
-	// AfterTimeout is true if the process was stale when the notification came, as from its supervisor after a crash.
+	// AfterTimeout is true if the process was already stale when the notification came, for example because its
+	// supervisor sent it after a crash.
 	AfterTimeout bool `json:"after_timeout,omitempty"`
 	// StoppedAt is when the process stopped working without a final notification, or zero. A later drain inherits it,
 	// because only a heartbeat with work shows that the work runs again.
@@ -202,8 +207,9 @@ func (p *Peer) Leaving() bool {
 	return p.Status == model.StatusDraining || p.Status == model.StatusTerminated && !p.WorkFinished
 }
 
-// WorksInDrain reports whether a leaving peer's work counts as running, for the tally and the alarms. After the
-// deadline, that takes a heartbeat with work. Claims must not double work, so they wait while the peer is Leaving.
+// WorksInDrain reports whether the work of a peer that is shutting down still counts as running, in counts and alarms.
+// After the drain deadline, that requires a heartbeat that reports work. Claims use the stricter Leaving instead,
+// because they must never let work run twice.
 func (p *Peer) WorksInDrain() bool {
 	return (p.Status == model.StatusDraining || p.Overdue) && p.Drain.StoppedAt.IsZero()
 }
@@ -293,7 +299,7 @@ func (p *Peer) pending() []string {
 
 func (p *Peer) refusedSubscriptions() []string { return slices.Sorted(maps.Keys(p.Placement.Refusals)) }
 
-// loaded saves memory in a decoded record. Reported and Serves share one slice if they are equal.
+// afterLoad saves memory in a decoded record. Reported and Serves share one slice if they are equal.
 func (p *Peer) afterLoad() {
 	if slices.Equal(p.Reported, p.Serves) {
 		p.Serves = slices.Clip(p.Reported)
@@ -306,7 +312,8 @@ func (p *Peer) HasDirectLifeline() bool {
 	return p.Incarnation != "" && p.DirectIncarnation == p.Incarnation
 }
 
-// Start returns when the peer's process started. Without an incarnation, only a shutdown shows a restart.
+// ProcessStart returns when the peer's process started. If the peer sends no incarnation, a restart can only be
+// inferred from an earlier shutdown.
 func (p *Peer) ProcessStart() time.Time {
 	if p.Incarnation == "" && p.UndoneDrain != nil {
 		return model.Later(p.UndoneDrain.ReceivedAt, p.UndoneDrain.FinishedAt)

@@ -10,7 +10,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state/table"
 )
 
-// PeerAlarm is an alarm about work that one peer holds up, or has left behind. It is raised, or will be.
+// PeerAlarm is an alarm about one peer, which is stuck or overdue, or has left orphans. The record also exists while
+// the alarm is only scheduled.
 type PeerAlarm struct {
 	Group      string `json:"group"`
 	InstanceID string `json:"instance_id"`
@@ -20,16 +21,16 @@ type PeerAlarm struct {
 	Since time.Time `json:"since,omitzero"`
 	// Subscriptions are sorted. A stuck or overdue peer may have none.
 	Subscriptions []string `json:"subscriptions,omitempty"`
-	// Unnamed is true if the alarm includes a cause without a subscription: the crash loop of AnyWork, or the crash of
-	// a group's last worker while it was idle.
+	// Unnamed is true if the alarm includes a problem that belongs to no subscription: a version's crash loop, or the
+	// crash of a group's last worker while it was idle.
 	Unnamed bool `json:"unnamed,omitempty"`
 	// Restarts is written only by version 523d3a9, for a crash loop.
 	Restarts bool `json:"restarts,omitempty"`
-	// Due is when time alone changes the alarm, or zero.
+	// Due is when the alarm must be evaluated again even if nothing else changes, or zero.
 	Due time.Time `json:"due,omitzero"`
 }
 
-// Crashes counts a peer's restarts without a drain, since one of its processes has lasted.
+// Crashes counts how often a peer has restarted without a shutdown notification, since it last ran stably.
 type Crashes struct {
 	Count int       `json:"count"`
 	Since time.Time `json:"since"`
@@ -38,13 +39,13 @@ type Crashes struct {
 // Name returns the key of the record in its table.
 func (a *PeerAlarm) Name() string { return Name(a.Group, a.InstanceID, string(a.Kind)) }
 
-// CrashLoopDetail begins the detail of an event subscription.orphaned that is about a crash loop.
+// CrashLoopDetail is the prefix of the detail text in a subscription.orphaned event that reports a crash loop.
 const CrashLoopDetail = "its workers "
 
-// Raised is false for nil.
+// Raised reports whether the alarm has been raised. The receiver may be nil.
 func (a *PeerAlarm) Raised() bool { return a != nil && !a.Since.IsZero() }
 
-// Names reports whether the alarm is raised for a subscription. An empty name stands for Unnamed.
+// Covers reports whether the alarm is raised and includes the subscription. An empty name tests the Unnamed flag.
 func (a *PeerAlarm) Covers(sub string) bool {
 	if !a.Raised() {
 		return false
@@ -56,7 +57,7 @@ func (a *PeerAlarm) Covers(sub string) bool {
 	return found
 }
 
-// PeerAlarms is the table of those alarms, keyed by group, instance id and kind.
+// PeerAlarms is the table of alarms about peers, keyed by group, instance id and kind.
 type PeerAlarms struct {
 	Table[*PeerAlarm]
 
@@ -104,8 +105,8 @@ func (t *PeerAlarms) Of(group, id string, kind model.EventType) *PeerAlarm {
 	return t.Get(Name(group, id, string(kind)))
 }
 
-// CountIn counts a group's orphaned subscriptions, or its peers that have another kind of alarm. A version's crash
-// loop counts only if there is nothing else, because its workers' subscriptions may be among the orphans.
+// CountIn counts a group's alarms of one kind: subscriptions for subscription.orphaned, and peers for the other kinds.
+// A version's crash loop is counted only if there are no orphans, because they may be the same problem.
 func (t *PeerAlarms) CountIn(group string, kind model.EventType) int {
 	return cmp.Or(t.Counter(t.counts, group, string(kind)), t.Counter(t.counts, group, string(kind), AnyWork))
 }
@@ -128,7 +129,7 @@ func (t *PeerAlarms) RaisedIn(group string, kind model.EventType) List[*PeerAlar
 	return listOf(t.Span(t.bySince, group, string(kind)), t.ReadSortKey)
 }
 
-// NewestRaised returns the last n of RaisedIn, the newest first.
+// NewestRaised returns a group's n most recently raised alarms of one kind, the newest first.
 func (t *PeerAlarms) NewestRaised(group string, kind model.EventType, n int) (newest []*PeerAlarm) {
 	for key := range t.Span(t.bySince, group, string(kind)).Descending("\xff") {
 		if len(newest) == n {
@@ -140,7 +141,7 @@ func (t *PeerAlarms) NewestRaised(group string, kind model.EventType, n int) (ne
 	return newest
 }
 
-// Due yields the alarms whose time has come.
+// Due yields the alarms whose Due time has passed.
 func (t *PeerAlarms) Due(now time.Time) iter.Seq[*PeerAlarm] { return due(&t.Table, t.byDue, now) }
 
 // PutPeerAlarm writes an alarm's record; nil removes it.

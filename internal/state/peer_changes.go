@@ -6,8 +6,8 @@ import (
 	"slices"
 )
 
-// PutPeer writes a peer's record. The caller must not modify p afterwards, because readers share it. A change of
-// its process or its work must go through package peers, which keeps the runs and the crashes.
+// PutPeer writes a peer's record. The caller must not modify p afterwards, because readers share it. To change a peer's
+// process or subscriptions, use package peers, which also updates the run history and the crash counts.
 func (d *Draft) PutPeer(p *Peer) { d.replacePeer(p.Name(), p) }
 
 // ForgetPeer removes a peer's record.

@@ -11,7 +11,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state/table"
 )
 
-// SteadyAfter is how long a process that chooses its own work must send heartbeats to end a streak of crashes.
+// SteadyAfter is how long a watched worker's process must keep sending heartbeats to count as stable, which ends a
+// streak of crashes.
 const SteadyAfter = time.Minute
 
 // Crash is the end of a process that sent no shutdown notification, or that announced a failure.
@@ -24,10 +25,10 @@ type Crash struct {
 	EndedAt time.Time `json:"ended_at"`
 }
 
-// Ending is one of the ways in which a process ends. The zero value means that it runs.
+// ExitKind says how a process has ended. The zero value means that it is still running.
 type ExitKind int
 
-// The endings.
+// The ways in which a process can end.
 const (
 	EndedInOrder ExitKind = iota + 1
 	Crashed
@@ -37,7 +38,7 @@ const (
 
 // ProcessEnd says how a process has ended. rules/peers/process_end.go decides that.
 type ProcessEnd struct {
-	// Crash identifies the process, also if it has ended in another way.
+	// Crash identifies the process and its lifetime. It is set even if the process did not crash.
 	Crash
 
 	How ExitKind
@@ -45,13 +46,13 @@ type ProcessEnd struct {
 	ShortLived bool
 }
 
-// Failed reports whether a worker has announced that it leaves because of a failure.
+// AnnouncedFailure reports whether a worker has announced that it leaves because of a failure.
 func (p *Peer) AnnouncedFailure() bool {
 	return p.Drain != nil && p.Drain.Intent == model.IntentHealthFailure && !p.Transient
 }
 
-// AnyWork is the Subscription of the streak that counts a group's crashes by version. No real subscription has that
-// name, because it has a control character.
+// AnyWork is the placeholder subscription of the streak that counts all of a group's crashes by version. No real
+// subscription can have this name, because it contains a control character.
 const AnyWork = "\tany"
 
 // CrashStreak counts the successive crashes of a subscription's short-lived workers, under any ids. The table of its
@@ -59,7 +60,7 @@ const AnyWork = "\tany"
 type CrashStreak struct {
 	Group        string `json:"group"`
 	Subscription string `json:"subscription"`
-	// Count is 0 while the streak is dormant.
+	// Count is the number of successive crashes. It is 0 while the streak is dormant: see DormantSince.
 	Count int `json:"count"`
 	// Since is the end of the first crashed process.
 	Since time.Time `json:"since"`
@@ -69,13 +70,13 @@ type CrashStreak struct {
 	AlarmID string `json:"alarm_id,omitempty"`
 	// Covered is true while a worker of another version does the work.
 	Covered bool `json:"covered,omitempty"`
-	// LongestPause is the longest time from one of its crashes to the start of the next process that crashed.
+	// LongestPause is the longest time between one crash and the start of the next process that crashed.
 	LongestPause time.Duration `json:"longest_pause_ns,omitempty"`
-	// DormantSince is when other versions took over for good, or zero. DormantCount was the Count then. It has a field
-	// of its own, because a released leader would raise the alarm again for a Count.
+	// DormantSince is when workers of other versions took over the work, or zero. DormantCount is the Count at that
+	// time. It is a separate field, because an older release would raise the alarm again if Count were set.
 	DormantSince time.Time `json:"dormant_since,omitzero"`
 	DormantCount int       `json:"dormant_count,omitempty"`
-	// Due is when time alone may end the streak, or zero.
+	// Due is when the streak must be evaluated again even if nothing else changes, or zero.
 	Due time.Time `json:"due,omitzero"`
 }
 
@@ -85,10 +86,10 @@ func (c *CrashStreak) Name() string { return Name(c.Group, c.Subscription) }
 // IsOpen reports whether the streak exists, and is not dormant.
 func (c *CrashStreak) IsOpen() bool { return c != nil && c.Count > 0 }
 
-// Loops is false for nil.
+// IsLoop reports whether the streak has become a crash loop. The receiver may be nil.
 func (c *CrashStreak) IsLoop() bool { return c != nil && c.AlarmID != "" }
 
-// Interrupts reports whether the streak is a loop that keeps the subscription's work from being done.
+// InterruptsWork reports whether the streak is a loop that keeps the subscription's work from being done.
 func (c *CrashStreak) InterruptsWork() bool { return c.IsLoop() && !c.Covered }
 
 // String says how often the workers have crashed, as in "crashed 5 times in 4 min, last on task-7".
@@ -101,7 +102,7 @@ func (c *CrashStreak) String() string {
 	return fmt.Sprintf("crashed %d times in %s, last on %s", count, span, c.Last.ID)
 }
 
-// Sentence is String with a subject, as in "the workers of orders crashed on task-7".
+// Sentence returns a full sentence about the streak, such as "the workers of orders crashed on task-7".
 func (c *CrashStreak) Sentence() string {
 	if c.Subscription == AnyWork {
 		return "its workers " + c.String()
@@ -109,12 +110,13 @@ func (c *CrashStreak) Sentence() string {
 	return "the workers of " + c.Subscription + " " + c.String()
 }
 
-// versionKeys sorts a version's streaks: the loops, then the other open ones, and in each class AnyWork last.
+// versionKeys generates the index key that sorts a version's streaks by severity: crash loops first, then other open
+// streaks. Within each class, the AnyWork streak comes last.
 func (c *CrashStreak) versionKeys(keys *table.Keys) {
 	keys.Add(c.Group, c.Last.Version, flags(!c.IsLoop(), !c.IsOpen(), c.Subscription == AnyWork))
 }
 
-// CrashStreaks is the table of those streaks, keyed by group and subscription.
+// CrashStreaks is the table of crash streaks, keyed by group and subscription.
 type CrashStreaks struct {
 	Table[*CrashStreak]
 
@@ -160,12 +162,13 @@ func (t *CrashStreaks) Loops(group string) List[*CrashStreak] {
 	return listOf(t.Span(t.loops).InGroup(group), t.ReadName)
 }
 
-// LoopsOn lists the subscriptions' crash loops that have had their last crash on a version.
+// LoopsOnVersion lists the subscriptions' crash loops whose last crash was on the given version.
 func (t *CrashStreaks) LoopsOnVersion(group, version string) List[*CrashStreak] {
 	return listOf(t.Span(t.byVersion, group, version, flags(false, false, false)), t.ReadName)
 }
 
-// WorstOn returns a crash loop that has had its last crash on a version, or else another such streak, or nil.
+// WorstOnVersion returns the most severe streak whose last crash was on the given version, or nil. It prefers a crash
+// loop.
 func (t *CrashStreaks) WorstOnVersion(group, version string) *CrashStreak {
 	key, found := t.Span(t.byVersion, group, version).First("")
 	if !found {
@@ -175,7 +178,7 @@ func (t *CrashStreaks) WorstOnVersion(group, version string) *CrashStreak {
 	return streak
 }
 
-// AlarmedAs yields the crash loops whose alarm has an instance id.
+// LoopsWithAlarmID yields the crash loops whose alarm was raised under the given instance id.
 func (t *CrashStreaks) LoopsWithAlarmID(group, id string) iter.Seq[*CrashStreak] {
 	return func(yield func(*CrashStreak) bool) {
 		for name := range t.KeysUnder(t.byAlarm, group, id) {
@@ -186,7 +189,7 @@ func (t *CrashStreaks) LoopsWithAlarmID(group, id string) iter.Seq[*CrashStreak]
 	}
 }
 
-// Due yields the streaks whose time has come.
+// Due yields the streaks whose Due time has passed.
 func (t *CrashStreaks) Due(now time.Time) iter.Seq[*CrashStreak] { return due(&t.Table, t.byDue, now) }
 
 // PutCrashStreak writes a streak's record; nil removes it.

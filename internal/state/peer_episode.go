@@ -28,15 +28,16 @@ type Episode struct {
 	DelayedUntil time.Time `json:"held_until,omitzero"`
 	// Orphans has at most one orphan for each subscription, resolved ones included.
 	Orphans []Orphan `json:"orphans,omitempty"`
-	// Version is the label of a peer that chooses its own work, at the time when it left.
+	// Version is the version label that a watched worker had when it left.
 	Version string `json:"version,omitempty"`
-	// Absence is set once such a peer is healthy again. Its record is then about the next process.
+	// Absence is set once a watched worker is healthy again. It keeps the times of the departure, because the peer's
+	// other fields then describe the new process.
 	Absence *Absence `json:"absence,omitempty"`
 }
 
 // Absence is the time from a peer's departure until its return.
 type Absence struct {
-	// Status is the last one before the return.
+	// Status is the peer's last status before it returned.
 	Status model.Status `json:"status"`
 	LeftAt time.Time    `json:"left_at"`
 	// StoppedAt is when its work ended. After a drain, that is later than LeftAt.

@@ -20,8 +20,8 @@ func (p *Peer) servedKeys(keys *table.Keys) {
 	p.forEachSubscription(func(sub, as string) { keys.Add(sub, as) })
 }
 
-// eachListed calls list for each of the peer's subscriptions. The second argument marks the peer as a current or a
-// former owner.
+// forEachSubscription calls list for each of the peer's subscriptions. The second argument marks the peer as a current
+// or a former owner.
 func (p *Peer) forEachSubscription(list func(sub, as string)) {
 	as := serving
 	if p.Status != model.StatusHealthy {

@@ -13,7 +13,7 @@ func (p *Peer) class() string {
 	return string(p.Status) + flags(p.Leaving(), p.Overdue, p.Stuck != nil, p.Flapping, p.HasOrphans(), p.WasReplaced())
 }
 
-// WasReplaced reports whether a stale peer had work, of which nothing is left open.
+// WasReplaced reports whether the peer is stale, and all of its subscriptions have been taken over or dismissed.
 func (p *Peer) WasReplaced() bool {
 	return p.Status == model.StatusStale && len(p.Serves) > 0 && !p.HasOrphans()
 }

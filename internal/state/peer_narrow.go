@@ -5,8 +5,8 @@ import (
 	"slices"
 )
 
-// narrowToChanged lets a write cost only as much as the orphans that it changes. It returns copies of the old and the
-// new record without what they have in common, or else the records themselves.
+// stripUnchangedOrphans returns copies of a peer's old and new record without the orphans that they have in common, so
+// that updating the indexes costs only as much as the change. If that is not safe, it returns the records themselves.
 func stripUnchangedOrphans(old, p *Peer) (before, after *Peer) {
 	if old == nil || p == nil || old.Episode == nil || p.Episode == nil || old.IsWatched() != p.IsWatched() {
 		return old, p
@@ -39,7 +39,8 @@ func (p *Peer) withoutOrphans() *Peer {
 	return &bare
 }
 
-// changedOrphans leaves out the orphans that are equal in both lists. It expects new ones at the end.
+// changedOrphans returns the orphans that differ between two versions of a list. It assumes that new orphans are
+// appended at the end.
 func changedOrphans(old, now []Orphan) (before, after []Orphan) {
 	for i := range old {
 		if len(now) == 0 || now[0].Subscription != old[i].Subscription {

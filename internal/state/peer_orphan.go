@@ -54,10 +54,11 @@ func (o OrphanRef) withOrphan(i int) OrphanRef {
 // Running reports whether the orphan's former owner is still shutting down, and so may still work on the subscription.
 func (o OrphanRef) Running() bool { return o.Peer != nil && o.Peer.Leaving() && !o.Dropped }
 
-// Covered reports whether the orphan's work still counts as done by its former owner: see Peer.WorksInDrain.
+// Covered reports whether the orphan's former owner is draining and still counts as running it: see Peer.WorksInDrain.
 func (o OrphanRef) Covered() bool { return o.Running() && o.Peer.WorksInDrain() }
 
-// Absence returns the one that has caused the orphan, if its peer has returned since. Otherwise it returns nil.
+// Absence returns the absence that caused the orphan, if the orphan's peer has returned since. Otherwise it returns
+// nil.
 func (o OrphanRef) Absence() *Absence {
 	a := o.Episode.Absence
 	if a == nil || o.Peer != nil && !o.Dropped || o.OpenedAt.Before(a.LeftAt) || o.OpenedAt.After(a.ReturnedAt) {

@@ -8,12 +8,12 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state/table"
 )
 
-// RefusedMessage records that a worker's message was refused. The worker may have no record, because all its heartbeats
-// were.
+// RefusedMessage records that the service rejected a worker's message, so that operators can see why. The worker may
+// have no record of its own, if all of its heartbeats were rejected.
 type RefusedMessage struct {
 	model.MessageError
 
-	// At is when the message arrived. Repeats update it only now and then.
+	// At is when the message arrived. To save writes, repeated rejections update it only occasionally.
 	At time.Time `json:"at"`
 	// Until is when the record is deleted.
 	Until time.Time `json:"until"`

@@ -17,10 +17,11 @@ type Stall struct {
 	Since        time.Time `json:"since"`
 	// Reports is the handler's last count of reports if it has stopped reporting, and otherwise 0.
 	Reports int64 `json:"reports,omitempty"`
-	// RunEnded is true if the stall has outlasted its run. It then waits for the next run to disprove it.
+	// RunEnded is true if the run in which the stall began has ended. The stall then stays until the next run makes
+	// progress.
 	RunEnded bool `json:"run_ended,omitempty"`
-	// Postponed is true for a failed step whose next try is far away. Its schedule passes from run to run, so such a
-	// stall always has RunEnded.
+	// Postponed is true if the stall is a failed step whose next attempt is far in the future. The next owner inherits
+	// that schedule, so such a stall always has RunEnded.
 	Postponed bool `json:"postponed,omitempty"`
 }
 
@@ -51,12 +52,12 @@ func newStalls() Stalls {
 	return t
 }
 
-// Lingering returns a subscription's stall that has outlasted its run, or nil.
+// FromEndedRun returns a subscription's stall whose run has ended, or nil.
 func (t *Stalls) FromEndedRun(group, sub string) *Stall {
 	return firstRecord(&t.Table, t.lingering, group, sub)
 }
 
-// On returns the stall of a subscription that a peer runs, or nil. It may be from an earlier run.
+// OnPeer returns the stall of a subscription that a peer runs, or nil. It may be from an earlier run.
 func (t *Stalls) OnPeer(group, id, sub string) *Stall {
 	if t.Len() == 0 {
 		return nil

@@ -18,11 +18,11 @@ type Peers struct {
 	byServed, byOrphan, byLeaving, byRun, byDrop table.Index
 	// These indexes list peers by a point in time, the earliest first.
 	byDeadline, byRemovable, byDelayEnd, byFlappingEnd, byDropDue, byTransientEnd, byLostSetback table.Index
-	// byOpen sorts the workers that can get work by version, and then by their start.
+	// byAvailable sorts the placed workers that can get work by version, and then by start time.
 	byAvailable table.Index
-	// byVersion does the same for the workers that choose their own work, and separates those without any.
+	// byVersion sorts the watched workers by version, then by whether they have work, and then by start time.
 	byVersion table.Index
-	// byLastOfGroup has the peers with LastOfGroup.
+	// byLastOfGroup indexes the peers whose LastOfGroup flag is set.
 	byLastOfGroup table.Index
 	// These indexes serve the lists that operators read.
 	byClass, byUrgency, byEpisode table.Index
@@ -106,7 +106,7 @@ func (t *Peers) OrphanOwner(group, subscription string) *Peer {
 	return firstRecord(&t.Table, t.byOrphan, subscription, group)
 }
 
-// OpenOrphan reports whether the given orphan may be claimed now. Only a subscription's newest orphan may.
+// IsClaimable reports whether the given orphan may be claimed now. Only a subscription's newest orphan may.
 func (t *Peers) IsClaimable(group, subscription, id string) bool {
 	left := t.Span(t.byOrphan, subscription, group)
 	newest, _ := left.First("")
@@ -148,7 +148,7 @@ func (t *Peers) OldestRemovable(group string) *Peer {
 	return firstRecord(&t.Table, t.byRemovable, group)
 }
 
-// LastOfGroup lists the peers of a group that have that flag.
+// LastOfGroup lists a group's peers whose LastOfGroup flag is set: crashed workers that no healthy worker has followed.
 func (t *Peers) LastOfGroup(group string) List[*Peer] {
 	return listOf(t.Span(t.byLastOfGroup, group), t.ReadName)
 }

@@ -23,7 +23,7 @@ type Placement struct {
 	// Since is the time of the latest transition into Phase.
 	Since time.Time `json:"since"`
 
-	// The parts are embedded, so the stored object has no nesting.
+	// These structs are embedded, so that the stored JSON object is flat.
 	Ownership
 	Handover
 	Balancing
@@ -46,8 +46,8 @@ type Ownership struct {
 	Last string `json:"last,omitempty"`
 	// Token is the fencing token of the current owner, or of the last owner if there is none now. It never decreases.
 	Token uint64 `json:"token,omitempty"`
-	// CutOff is the run of a lost owner, until a later owner has seen its own grant. That worker may be alive, and have
-	// the newest checkpoint.
+	// CutOff identifies the run of an owner that was lost, until a later owner has acknowledged its grant. The lost
+	// worker may only be disconnected, and may have the newest checkpoint.
 	CutOff RunHolder `json:"cut_off,omitzero"`
 	// Run describes the owner's run. It is zero in PhaseFree.
 	Run RunState `json:"run,omitzero"`
@@ -57,18 +57,18 @@ type Ownership struct {
 	// ExtraStep is the number of the ledger entry in which an operator has asked for one more step. It is 0 again once
 	// that step has succeeded.
 	ExtraStep uint64 `json:"extra_step,omitempty"`
-	// OversleptToken is that of the last run that an operator restarted while its step overslept. No later run inherits
-	// its due time.
+	// OversleptToken is the fencing token of the last run that an operator restarted because its next step was
+	// implausibly far away. Later runs do not inherit that run's schedule.
 	OversleptToken uint64 `json:"overslept_token,omitempty"`
 }
 
-// Holder is a worker's instance id with the token of one of its runs.
+// RunHolder identifies a run by its worker's instance id and its fencing token.
 type RunHolder struct {
 	ID    string `json:"id"`
 	Token uint64 `json:"token"`
 }
 
-// Handover says which worker is next, and what the move waits for.
+// Handover describes a subscription's move to another worker: who the next owner is, and what the move is waiting for.
 type Handover struct {
 	// Next is the instance id of the worker that gets the subscription once the owner has stopped, or "" if none is
 	// chosen. The subscription already counts towards that worker's load. In PhaseStarting and PhaseServing, Next is
@@ -78,23 +78,23 @@ type Handover struct {
 	// together with Next.
 	Reason     Reason `json:"reason,omitempty"`
 	NextReason Reason `json:"next_reason,omitempty"`
-	// Preparation is set from when Next is told to load the subscription, until its grant. PutPlacement clears it if
-	// Next has changed.
+	// Preparation is set from the moment when the next owner is told to preload the subscription until it becomes the
+	// owner. PutPlacement clears it if Next has changed.
 	Preparation *Preparation `json:"preparation,omitempty"`
 	// PrepareAfter is the end of the wait after a failed preparation, or zero. No planned move begins before it.
 	PrepareAfter time.Time `json:"prepare_after,omitzero"`
 	// StoppedBy is when an owner that may still run counts as stopped, unless it sends a heartbeat first. It is set
 	// only in PhaseStopping.
 	StoppedBy time.Time `json:"stopped_by,omitzero"`
-	// Patient is true if the stop is only for balancing, and waits for a periodic step. It counts only in
-	// PhaseStopping.
+	// Patient is true if the subscription is being stopped only for rebalancing, so that the owner may first finish a
+	// periodic step. It applies only in PhaseStopping.
 	Patient bool `json:"patient,omitempty"`
 	// Abandoned lists the former owners that did not stop before an operator forced the handover, the newest last.
 	// The rules do not wait for these processes, even if they still report the subscription.
 	Abandoned []Process `json:"abandoned,omitempty"`
 }
 
-// Balancing has what balancing needs to know of a subscription.
+// Balancing has the fields of a placement that load balancing uses.
 type Balancing struct {
 	// PinnedTo is the instance id of the worker to which an operator has moved the subscription, or "". Balancing
 	// leaves it there. The pin ends when the subscription is charged to another worker, or to none.
@@ -103,7 +103,7 @@ type Balancing struct {
 	StoredWeight int `json:"weight,omitempty"`
 }
 
-// Waits has the reasons for which a subscription gets no owner now.
+// Waits records why a subscription cannot be given an owner at the moment.
 type Waits struct {
 	// NotBefore is the earliest time at which the subscription may get a new owner. It delays the next attempt after a
 	// failed start or repeated crashes, and gives a departed owner time to stop or return. It is zero in PhaseStarting
@@ -114,11 +114,12 @@ type Waits struct {
 	AwaitsReturn bool `json:"returns,omitempty"`
 	// Waiting is true if the subscription needs a new owner, but no worker can take it now. The rules try again when a
 	// worker joins or has free capacity. If it is true, either Phase is PhaseFree, or the owner is draining or
-	// cordoned, or the subscription has Marks.
+	// cordoned, or the subscription has FailureMarks.
 	Waiting bool `json:"waiting,omitempty"`
 	// Pause is set while an operator has paused the subscription. The owner must stop it, and no worker gets it.
 	Pause *Pause `json:"pause,omitempty"`
-	// PastPauses are the last few pauses that have ended, oldest first. A timeline tells them from outages.
+	// PastPauses are the last few pauses that have ended, oldest first. The timeline needs them to tell a pause from an
+	// outage.
 	PastPauses []Period `json:"past_pauses,omitempty"`
 }
 
@@ -127,20 +128,20 @@ type Membership struct {
 	// OfMember is true if the subscription is a member, or was one and is no longer wanted. A removed member is deleted
 	// even if it is paused, or its owner has crashed.
 	OfMember bool `json:"of_member,omitempty"`
-	// RemovedToken is the token that was in use when the member was last removed. It saves no checkpoint any more, also
-	// if the member is added again while its handler stops.
+	// RemovedToken is the fencing token that was in use when the member was last removed. Checkpoints with that token
+	// are rejected, even if the member is added again while its old handler is still stopping.
 	RemovedToken uint64 `json:"removed_token,omitempty"`
-	// ConfigRevision is that of the member's config with which the subscription runs, or will start.
+	// ConfigRevision is the revision of the member's config with which the subscription runs, or will start.
 	ConfigRevision uint64 `json:"config_revision,omitempty"`
-	// NewConfig is true from when the member is added or changed, until a run ends that has lasted. Until then a bad
-	// run says nothing about the worker's version.
+	// NewConfig is true from when the member is added or changed until a long-lived run has ended. During that time, a
+	// failure may be caused by the config, so it does not count against the worker's version.
 	NewConfig bool `json:"new_config,omitempty"`
 	// Retired is true if the subscription should no longer run. The record is deleted as soon as the subscription's
 	// orphans are resolved.
 	Retired bool `json:"retired,omitempty"`
 }
 
-// Alarm says since when a subscription is not served, and whether that was announced.
+// Alarm records since when a subscription has not been running, and whether subscription.unserved was emitted for it.
 type Alarm struct {
 	// DownSince is when the subscription stopped being served. It is zero while the subscription is served or paused.
 	// A subscription that is Failing is served only once its run has made progress. When an announced stop ends, the
@@ -151,15 +152,16 @@ type Alarm struct {
 	// Unserved is true if subscription.unserved has been emitted, and no subscription.served has followed yet. While it
 	// is true, DownSince is not zero.
 	Unserved bool `json:"unserved,omitempty"`
-	// ProgressToken is that of the newest run that has made progress during a streak.
+	// ProgressToken is the fencing token of the newest run that has made progress during a failure streak.
 	ProgressToken uint64 `json:"progress_token,omitempty"`
 }
 
-// Preparation is the order to a subscription's next owner to load it. It gives no right to serve or to write.
+// Preparation is the instruction to a subscription's next owner to preload it. The worker may not serve it or write to
+// it yet.
 type Preparation struct {
 	By      Process `json:"by"`
 	Version string  `json:"version,omitempty"`
-	// StartedAt is as in RunState.
+	// StartedAt is when the preparing worker's process started. It is set only if Version is "".
 	StartedAt time.Time `json:"started_at,omitzero"`
 	// Revision is the number of the ledger entry that gave the order.
 	Revision uint64    `json:"revision"`
@@ -223,7 +225,7 @@ func (x *Placement) Running() bool {
 	return x.Phase == model.PhaseStarting || x.Phase == model.PhaseServing
 }
 
-// AtWork reports whether the subscription is serving, or finishes a step before balancing moves it.
+// IsWorking reports whether the subscription is serving, or is finishing a step before rebalancing moves it.
 func (x *Placement) IsWorking() bool {
 	return x.Phase == model.PhaseServing || x.Phase == model.PhaseStopping && x.Patient
 }
@@ -266,8 +268,8 @@ func (x *Placement) Condition() Condition {
 	return Served
 }
 
-// ChargedTo returns the id of the worker whose load includes the subscription, or "". During a handover, that is the
-// next owner.
+// CountsAgainst returns the id of the worker whose load includes the subscription, or "". During a handover, that is
+// the next owner.
 func (x *Placement) CountsAgainst() string {
 	switch {
 	case x == nil:

@@ -16,7 +16,8 @@ func (x *Placement) Failed() bool {
 	return x.FailedOn != "" && x.BacksOff() // version e4b7771 kept no failed runs
 }
 
-// CauseKind is equal for subscriptions that are down for one reason, as far as their records tell.
+// CauseKind returns a key that is equal for subscriptions which appear to be down for the same reason, so that they can
+// be grouped.
 func (x *Placement) CauseKind() string {
 	switch {
 	case x.Failed():
@@ -27,8 +28,8 @@ func (x *Placement) CauseKind() string {
 	return "waits"
 }
 
-// TextKind returns a hash that is equal for errors that differ only in their subscription's name, or in numbers such as
-// ports and times. It keeps numbers that look like a status of HTTP.
+// ErrorFingerprint hashes an error text without its subscription's name and its numbers, such as ports and times, so
+// that similar errors get the same hash. Numbers that look like HTTP status codes are kept.
 func ErrorFingerprint(text, subscription string) string {
 	kept := make([]byte, 0, len(text))
 	for i := 0; i < len(text); {
@@ -65,7 +66,7 @@ func isWordAt(text string, i int, word string) bool {
 	return strings.HasPrefix(text[i:], word) && !inWord(i-1) && !inWord(i+len(word))
 }
 
-// The two ranges of the index byAlarm.
+// The index byAlarm sorts unserved subscriptions in two ways, which these key prefixes separate.
 const (
 	byAge   = "age"
 	byCause = "cause"

@@ -14,27 +14,29 @@ import (
 // placementQueues has the subscriptions, workers and groups that placement must evaluate again after a change.
 type placementQueues struct {
 	dirtyPlacements, dirtyBalance, dirtyOffers tree.Set
-	// dirtyHandovers has those of dirtyPlacements that are between two owners. Within a group, they come first.
+	// dirtyHandovers is the subset of dirtyPlacements that is between two owners. Within a group, these are processed
+	// first.
 	dirtyHandovers tree.Set
 	// dirtyLeavers names the draining workers whose running subscriptions are yet to be queued: see QueueDrains.
 	dirtyLeavers tree.Set
-	// drainsQueuedAt is when each group, even a crowded one, last had its turn.
+	// drainsQueuedAt is when QueueDrains last processed all groups, including the overloaded ones.
 	drainsQueuedAt time.Time
 	// dirtyWorkers names the workers that may have room for more subscriptions now.
 	dirtyWorkers tree.Set
 	// dirtyRuns names the records of ended runs to check for deletion, because newer runs may have replaced those runs.
 	dirtyRuns    tree.Set
 	fleetChanges []FleetChange
-	// groupChecks has the times and groups of EnqueueGroupAt. nextCheck has the same keys by group.
+	// groupChecks has the checks that EnqueueGroupAt has scheduled, sorted by time. nextCheck has the same keys by
+	// group.
 	groupChecks tree.Set
 	nextCheck   map[string]string
-	// rolloutCursor has the names of SetRolloutCursor by group.
+	// rolloutCursor has each group's position in the search for subscriptions that have yet to run on the new version.
 	rolloutCursor map[string]string
-	// lastSuccess has the times of NoteSuccess by group.
+	// lastSuccess has, for each group in a rollout, the time at which a step last succeeded.
 	lastSuccess map[string]time.Time
-	// recoveries has the group and the start of each streak whose subscription works again.
+	// recoveries queues the subscriptions that work again, as their group and the time at which they began to fail.
 	recoveries tree.Set
-	// endedTrials has the groups whose waiting suspects are yet to be acquitted.
+	// endedTrials queues the groups whose subscriptions are no longer suspected of having crashed a worker.
 	endedTrials tree.Set
 	// newWeights has the measured weights that are not stored yet, by the placement's name.
 	newWeights tree.Counts
@@ -110,7 +112,8 @@ func (d *Draft) enqueueReserved(worker string) {
 	}
 }
 
-// reportedForPlacement returns the running subscriptions whose placement depends on more than that they run.
+// reportedForPlacement returns the subscriptions that a placed or departing worker reports. Any change of such a
+// worker's record may affect their placements.
 func (p *Peer) reportedForPlacement() []string {
 	if p != nil && (p.Gone() || p.Placement != nil) {
 		return p.Reported
@@ -157,7 +160,8 @@ func (d *Draft) QueueWeight(name string, weight int) { d.newWeights.Set(name, we
 // PopWeight removes and returns a queued weight. found is false if there is none.
 func (d *Draft) PopWeight() (name string, weight int, found bool) { return d.newWeights.PopMin() }
 
-// UnusedOffers pops and yields the stored can_serve lists that no healthy worker sends any more.
+// UnusedOffers pops and yields the stored can_serve lists that no healthy worker sends any more, so that they can be
+// deleted.
 func (d *Draft) UnusedOffers() iter.Seq[*Offer] {
 	return func(yield func(*Offer) bool) {
 		for name := range popAll(&d.dirtyOffers) {

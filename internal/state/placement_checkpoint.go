@@ -13,13 +13,13 @@ type Checkpoint struct {
 
 	Group        string `json:"group"`
 	Subscription string `json:"subscription"`
-	// Token and Sequence are those of the newest save. An operator's change has a token above that of the running
-	// handler, whose saves are then refused.
+	// Token and Sequence identify the newest save. An operator's change gets a higher token than the running handler
+	// has, so that the handler's later saves are rejected.
 	Token    uint64 `json:"token"`
 	Sequence int64  `json:"sequence,omitempty"`
-	// StoredStep may be outdated. Read it with Step.
+	// StoredStep is the last reported state of the step handler. It may be outdated, so read it with Step.
 	StoredStep *Step `json:"step,omitempty"`
-	// Rollout is the number of the last rollout that has kept a Former of this record.
+	// Rollout is the number of the last rollout for which this checkpoint's previous value was saved.
 	Rollout uint64 `json:"rollout,omitempty"`
 	// SavedBy is the worker's instance id, or "" for an operator.
 	SavedBy string    `json:"saved_by,omitempty"`

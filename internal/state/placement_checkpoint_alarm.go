@@ -16,11 +16,11 @@ type CheckpointAlarm struct {
 	// Kind is the type of event that raises it.
 	Kind  model.EventType `json:"kind"`
 	Since time.Time       `json:"since"`
-	// Reason and Token are those of a refused save.
+	// Reason and Token describe the rejected save: why it was rejected, and its fencing token.
 	Reason string `json:"reason,omitempty"`
 	Token  uint64 `json:"token,omitempty"`
 	Raised bool   `json:"raised,omitempty"`
-	// End is the reason with which a raised alarm ends when it is due.
+	// End is the reason to report when a raised alarm ends at its Due time.
 	End string `json:"end,omitempty"`
 	// Due is when the alarm is raised or ends, or zero.
 	Due time.Time `json:"due,omitzero"`
@@ -29,7 +29,7 @@ type CheckpointAlarm struct {
 // Name returns the key of the record in its table.
 func (a *CheckpointAlarm) Name() string { return Name(a.Group, a.Subscription, string(a.Kind)) }
 
-// CheckpointAlarms is the table of those alarms, keyed by group, subscription and kind.
+// CheckpointAlarms is the table of alarms about checkpoints, keyed by group, subscription and kind.
 type CheckpointAlarms struct {
 	Table[*CheckpointAlarm]
 
@@ -51,7 +51,7 @@ func newCheckpointAlarms() CheckpointAlarms {
 	return t
 }
 
-// Of returns a subscription's alarm of one kind, or nil. name is that of its placement.
+// Of returns a subscription's alarm of one kind, or nil. name is the key of the subscription's placement.
 func (t *CheckpointAlarms) Of(name string, kind model.EventType) *CheckpointAlarm {
 	if t.Len() == 0 { // fast path, because every save calls this
 		return nil
@@ -64,7 +64,7 @@ func (t *CheckpointAlarms) RaisedIn(group string, kind model.EventType) List[*Ch
 	return listOf(t.Span(t.bySince, group, string(kind)), t.ReadSortKey)
 }
 
-// Due yields the alarms whose time has come.
+// Due yields the alarms whose Due time has passed.
 func (t *CheckpointAlarms) Due(now time.Time) iter.Seq[*CheckpointAlarm] {
 	return due(&t.Table, t.byDue, now)
 }

@@ -8,7 +8,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model"
 )
 
-// Exported is what a subscription takes along to another store.
+// ExportedSubscription is the part of a subscription's state that an export copies to another store.
 type ExportedSubscription struct {
 	model.Member
 
@@ -19,7 +19,8 @@ type ExportedSubscription struct {
 	Step  *Step
 }
 
-// NamesToExport returns the sorted names for ExportOne, and counts the subscriptions that have an owner.
+// NamesToExport returns the sorted keys of a group's subscriptions that have anything to export, and counts those that
+// have an owner.
 func (s *State) NamesToExport(group string) (_ []string, owned int) {
 	names := map[string]bool{}
 	for name := range s.Members.All(group) {
@@ -37,7 +38,7 @@ func (s *State) NamesToExport(group string) (_ []string, owned int) {
 	return slices.Sorted(maps.Keys(names)), owned
 }
 
-// ExportOne takes the name of a placement. That need not exist.
+// ExportOne collects the state of the subscription with the given key. The subscription need not have a placement.
 func (s *State) ExportOne(name string) ExportedSubscription {
 	c := cmp.Or(s.Checkpoints.Get(name), &Checkpoint{})
 	e := ExportedSubscription{Checkpoint: c.Checkpoint, Step: c.Step()}

@@ -13,7 +13,8 @@ type Fleet struct {
 	Group string `json:"group"`
 	// ChangedAt is when a worker last joined, left or began to drain.
 	ChangedAt time.Time `json:"changed_at"`
-	// RestlessSince is a copy of ChangedAt. Released versions rebalance ten minutes after it at the latest.
+	// RestlessSince is a copy of ChangedAt, which is stored only for older releases. They rebalance at most ten minutes
+	// after this time.
 	RestlessSince time.Time `json:"restless_since"`
 	// JoinedAt is when a worker last joined, and DrainedAt when one last began to drain or was cordoned.
 	JoinedAt  time.Time `json:"joined_at,omitzero"`
@@ -25,17 +26,17 @@ type Fleet struct {
 	MixedSince time.Time `json:"mixed_since,omitzero"`
 	// GatheringSince is when the first worker joined. It is set only while placement waits for more workers to join.
 	GatheringSince time.Time `json:"gathering_since,omitzero"`
-	// Expected is how many workers end that wait early, or 0 if the number is unknown.
+	// Expected is the number of workers at which placement stops waiting for more to join, or 0 if it is unknown.
 	Expected int `json:"expected,omitempty"`
 	// GatherUntil is set after the store was emptied or restored, while running workers have time to send a heartbeat.
-	// Read it with State.UnknownUntil.
+	// Read it with State.OwnerUnknownUntil.
 	GatherUntil time.Time `json:"gather_until,omitzero"`
 	// NewestVersion is the version label of the worker that joined last. Released versions prefer that version.
 	NewestVersion string `json:"newest,omitempty"`
-	// Due is when one of those waits ends, or zero.
+	// Due is when the next of the fleet's waiting periods ends, or zero.
 	Due time.Time `json:"due,omitzero"`
-	// VoidTokens is set after a worker has proved that the store was restored. A fencing token up to this value makes
-	// no worker an owner, because the backup lacks the grants since.
+	// VoidTokens is set after a worker's heartbeat has shown that the store was restored from a backup. Fencing tokens
+	// up to this value no longer prove ownership, because the backup lacks the later grants.
 	VoidTokens uint64 `json:"void_tokens,omitempty"`
 	// Relaxed is true if a member was removed since ChangedAt. Balancing then tolerates a larger difference.
 	Relaxed bool `json:"relaxed,omitempty"`

@@ -10,7 +10,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state/table"
 )
 
-// Former is a value that a subscription's checkpoint had, and that an operator can bring back.
+// FormerCheckpoint is a previous value of a subscription's checkpoint, which an operator can restore.
 type FormerCheckpoint struct {
 	model.Checkpoint
 
@@ -18,19 +18,22 @@ type FormerCheckpoint struct {
 	Subscription string            `json:"subscription"`
 	Cause        model.FormerCause `json:"cause"`
 	LostAt       time.Time         `json:"lost_at"`
-	// Token, Sequence and SavedBy are as in Checkpoint.
+	// Token, Sequence and SavedBy identify the save that wrote the value, as in Checkpoint.
 	Token    uint64 `json:"token,omitempty"`
 	Sequence int64  `json:"sequence,omitempty"`
 	SavedBy  string `json:"saved_by,omitempty"`
-	// Pause is that of a removed member, or nil.
+	// Pause is the pause that applied when the member was removed, or nil.
 	Pause *Pause `json:"pause,omitempty"`
-	// PassedOver is true once that member was added again without this value. Then only an operator brings it back.
+	// PassedOver is true once the removed member was added again without this value. After that, only an operator can
+	// restore it.
 	PassedOver bool `json:"passed_over,omitempty"`
-	// Rollout is the number of the rollout that is the cause. For other causes it is as in Checkpoint.
+	// Rollout is the number of the rollout for which the value was saved. For other causes, it is a copy of
+	// Checkpoint.Rollout.
 	Rollout uint64 `json:"rollout,omitempty"`
-	// Earlier is true for a record of State.EarlierFormers, which a plain undo does not bring back.
+	// Earlier is true if a newer value with the same cause has superseded this one. Such a record is in
+	// State.EarlierFormers, and an undo restores it only on request.
 	Earlier bool `json:"earlier,omitempty"`
-	// Repeated is true if the loss came soon after another with the same cause.
+	// Repeated is true if the value was replaced soon after another one, for the same cause.
 	Repeated bool `json:"repeated,omitempty"`
 }
 
@@ -42,7 +45,8 @@ func (f *FormerCheckpoint) Name() string {
 	return Name(f.Group, f.Subscription, string(f.Cause))
 }
 
-// Formers is a table of former values, keyed by group, subscription and cause. Earlier ones add their time.
+// FormerCheckpoints is a table of previous checkpoint values, keyed by group, subscription and cause. The keys of
+// superseded values also include their time.
 type FormerCheckpoints struct {
 	Table[*FormerCheckpoint]
 
@@ -62,7 +66,8 @@ func newFormers(family string) FormerCheckpoints {
 	return t
 }
 
-// Of returns a subscription's former value for one cause, or nil. name is that of its placement.
+// Of returns a subscription's previous checkpoint for one cause, or nil. name is the key of the subscription's
+// placement.
 func (t *FormerCheckpoints) Of(name string, cause model.FormerCause) *FormerCheckpoint {
 	return t.Get(Name(name, string(cause)))
 }
@@ -87,7 +92,8 @@ func (t *FormerCheckpoints) LostBy(at time.Time) iter.Seq[*FormerCheckpoint] {
 	return due(&t.Table, t.byAge, at)
 }
 
-// FormerTable returns the table of the newest value of each cause, or that of the earlier ones.
+// FormerTable returns the table of superseded checkpoint values if earlier is true, and otherwise the table of the
+// newest value for each cause.
 func (s *State) FormerTable(earlier bool) *FormerCheckpoints {
 	if earlier {
 		return &s.EarlierFormers
@@ -95,7 +101,8 @@ func (s *State) FormerTable(earlier bool) *FormerCheckpoints {
 	return &s.Formers
 }
 
-// AllFormers yields the former values below a group, or a group and a subscription. The earlier ones come first.
+// AllFormers yields the previous checkpoint values of a group, or of a group and a subscription. The superseded values
+// come first.
 func (s *State) AllFormers(below ...string) iter.Seq[*FormerCheckpoint] {
 	return func(yield func(*FormerCheckpoint) bool) {
 		for _, t := range []*FormerCheckpoints{&s.EarlierFormers, &s.Formers} {
@@ -108,12 +115,13 @@ func (s *State) AllFormers(below ...string) iter.Seq[*FormerCheckpoint] {
 	}
 }
 
-// FormerBytes returns the former values' part of a group's memory usage.
+// FormerBytes returns how much memory a group's previous checkpoint values use.
 func (s *State) FormerBytes(group string) int {
 	return s.Formers.Counter(s.Formers.bytes, group) + s.EarlierFormers.Counter(s.EarlierFormers.bytes, group)
 }
 
-// LeastNeededFormer returns the value that a group gives up first if it lacks memory, or nil.
+// LeastNeededFormer returns the previous checkpoint value to delete first when a group exceeds its memory quota, or
+// nil.
 func (s *State) LeastNeededFormer(group string) *FormerCheckpoint {
 	return cmp.Or(s.EarlierFormers.Oldest(group), s.Formers.Oldest(group))
 }

@@ -12,7 +12,7 @@ import (
 type FleetChange struct {
 	Group         string
 	Before, After *Peer
-	// FirstOfVersion is true if the worker has become the only Open one of its version.
+	// FirstOfVersion is true if the worker is now the only one of its version that can get work.
 	FirstOfVersion bool
 }
 
@@ -22,7 +22,8 @@ func (c FleetChange) Joined() bool {
 	return p.Placed() && !p.Gone() && (!old.Placed() || old.Gone() || old.Incarnation != p.Incarnation)
 }
 
-// Arrived reports whether a worker can get work from now on. A return after a crash is no arrival.
+// BecameAvailable reports whether the worker can get work as of this change. A worker that returns after a crash does
+// not count.
 func (c FleetChange) BecameAvailable() bool {
 	old, p := c.Before, c.After
 	if !p.IsAvailable() {
@@ -36,7 +37,7 @@ func (c FleetChange) Lost() bool {
 	return c.Before.IsAvailable() && c.After != nil && c.After.Status == model.StatusStale
 }
 
-// Drained reports whether a worker has begun to give up its work in order.
+// Drained reports whether the worker has begun an orderly handover, because it is draining or was cordoned.
 func (c FleetChange) Drained() bool {
 	return c.Before.IsAvailable() && c.After != nil && (c.After.Drain != nil || c.After.Cordoned())
 }
@@ -81,12 +82,12 @@ func (d *Draft) EnqueueGroupAt(group string, at time.Time) {
 	d.nextCheck[group] = key
 }
 
-// QueueRecovery tells the rules that a subscription works again, and when its streak began.
+// QueueRecovery tells the rules that a subscription works again. onset is when it began to fail.
 func (d *Draft) QueueRecovery(group string, onset time.Time) {
 	d.recoveries.Insert(Name(group, timeKey(onset)))
 }
 
-// Recoveries pops and yields what QueueRecovery has queued.
+// Recoveries pops and yields the group and the onset of each queued recovery.
 func (d *Draft) Recoveries() iter.Seq2[string, time.Time] {
 	return func(yield func(string, time.Time) bool) {
 		for key := range popAll(&d.recoveries) {
@@ -97,10 +98,10 @@ func (d *Draft) Recoveries() iter.Seq2[string, time.Time] {
 	}
 }
 
-// EndTrial tells the rules to acquit a group's waiting suspects.
+// EndTrial queues a group, so that the rules stop suspecting its waiting subscriptions of having crashed a worker.
 func (d *Draft) EndTrial(group string) { d.endedTrials.Insert(group) }
 
-// EndedTrials pops and yields what EndTrial has queued.
+// EndedTrials pops and yields the groups that EndTrial has queued.
 func (d *Draft) EndedTrials() iter.Seq[string] { return popAll(&d.endedTrials) }
 
 // NextCheck returns the earliest time that EnqueueGroupAt has noted for a group, or zero.

@@ -28,8 +28,8 @@ func (x *Placement) severityKeys(keys *table.Keys) {
 	}
 }
 
-// WithMarks yields the subscriptions whose marks have a severity. For Marked, it skips those without a mark from the
-// given time.
+// WithVersionFailures yields the subscriptions whose failures on a rollout's new version have reached a severity. For
+// the severity Marked, it skips those that have not failed since the given time.
 func (t *Placements) WithVersionFailures(r *Rollout, severity failures.Severity, from time.Time) iter.Seq[*Placement] {
 	return func(yield func(*Placement) bool) {
 		for key := range t.Span(t.bySeverity, r.Group, SortableUint(r.Number), string(severity)).From(timeKey(from)) {
@@ -40,7 +40,8 @@ func (t *Placements) WithVersionFailures(r *Rollout, severity failures.Severity,
 	}
 }
 
-// FailingIn names up to 20 subscriptions with marks, if a rollout is failing. Those that make it so come first.
+// FailingIn names up to 20 subscriptions that have failed on a rollout's new version, the worst first. It returns nil
+// unless the rollout is failing.
 func (t *Placements) FailingIn(r *Rollout) (names []string) {
 	const most = 20
 	if !t.AnyVersionFailures(r, failures.Failing) {
@@ -59,17 +60,19 @@ func (t *Placements) FailingIn(r *Rollout) (names []string) {
 	return names
 }
 
-// MarkedIn counts the subscriptions with marks.
+// CountMarkedIn counts the subscriptions that have failed on a rollout's new version.
 func (t *Placements) CountMarkedIn(r *Rollout) int {
 	return t.Span(t.bySeverity, r.Group, SortableUint(r.Number), string(failures.Marked)).Count()
 }
 
-// AnyMarks reports whether any subscription has marks of a severity. It is false if r is nil.
+// AnyVersionFailures reports whether any subscription's failures on a rollout's new version have reached a severity. It
+// is false if r is nil.
 func (t *Placements) AnyVersionFailures(r *Rollout, severity failures.Severity) bool {
 	return t.FirstWithVersionFailures(r, severity) != nil
 }
 
-// FirstWithMarks returns the subscription that has had a severity longest, or nil.
+// FirstWithVersionFailures returns the subscription whose failures on a rollout's new version reached a severity first,
+// or nil.
 func (t *Placements) FirstWithVersionFailures(r *Rollout, severity failures.Severity) *Placement {
 	if r == nil || t.IndexLen(t.bySeverity) == 0 {
 		return nil
@@ -77,7 +80,8 @@ func (t *Placements) FirstWithVersionFailures(r *Rollout, severity failures.Seve
 	return firstRecord(&t.Table, t.bySeverity, r.Group, SortableUint(r.Number), string(severity))
 }
 
-// Probe returns the subscription that tries a rollout's version for all. It is nil once its marks no longer count.
+// Probe returns the one failed subscription that retries a rollout's new version on behalf of the others. It returns
+// nil once that subscription has recovered or is paused.
 func (s *State) Probe(r *Rollout) *Placement {
 	if x := s.Placements.Get(Name(r.Group, r.Probe)); x.hasActiveVersionFailures() {
 		return x

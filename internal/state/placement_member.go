@@ -5,7 +5,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state/table"
 )
 
-// Member is a subscription that was declared by itself, apart from its group's workload.
+// Member is a subscription that was added individually through the API, instead of being listed in its group's
+// workload.
 type Member struct {
 	model.Member
 

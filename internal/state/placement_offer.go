@@ -18,8 +18,9 @@ type Offer struct {
 	ID    string `json:"id"`
 	// CanServe has the names and the closed ranges. Each of them should run while it is offered.
 	CanServe []string `json:"can_serve"`
-	// Prefixes are those of the open ranges. They declare nothing, and cover the members and the names of the workload.
-	// Version e4b7771 would read an open range in CanServe as an empty name.
+	// Prefixes are the prefixes of the open ranges, such as "tenant-{..}". An open range declares no subscriptions, and
+	// only matches those that are declared elsewhere. It is kept apart from CanServe, because release e4b7771 would
+	// read it as an empty name.
 	Prefixes []string `json:"prefixes,omitempty"`
 }
 
@@ -40,7 +41,8 @@ func OfferID(canServe []string) string {
 type Offers struct {
 	namesTable[Offer]
 
-	// byPrefix sorts a group's prefixes by their length first. So a name needs one lookup for each length.
+	// byPrefix sorts a group's prefixes by their length first, so that matching a name takes one lookup for each
+	// length.
 	byPrefix table.Index
 }
 
@@ -61,7 +63,8 @@ func (t *Offers) withPrefix(group, prefix string) int {
 	return t.Span(t.byPrefix, group, strconv.Itoa(len(prefix)), prefix).Count()
 }
 
-// prefixesOf returns the prefixes of the offered open ranges that would include a name, if that were declared.
+// prefixesOf returns the prefixes of the offered open ranges that match a subscription's name, whether or not it is
+// declared.
 func (t *Offers) prefixesOf(group, sub string) (found []string) {
 	for length, prefixes := range t.Span(t.byPrefix, group).Branches() {
 		n, _ := strconv.Atoi(length) // the index key always has a valid number
@@ -75,7 +78,8 @@ func (t *Offers) prefixesOf(group, sub string) (found []string) {
 	return found
 }
 
-// InOpenRange reports whether an offer would include a name, if that were declared.
+// InOpenRange reports whether any worker offers an open range that matches a subscription's name, whether or not it is
+// declared.
 func (s *State) InOpenRange(group, sub string) bool { return s.Offers.prefixesOf(group, sub) != nil }
 
 // Offered reports whether the offer with this id includes a subscription.
@@ -88,7 +92,8 @@ func (s *State) Offered(group, id, sub string) bool {
 	return o != nil && slices.ContainsFunc(o.Prefixes, begins) && s.Declared(group, sub)
 }
 
-// openPool names the pool of all workers with an open range, whatever else they offer. No offer's id has a brace.
+// openPool returns the key of the pool of all workers that offer an open range. It cannot collide with an offer's id,
+// which never contains a brace.
 func openPool(prefix string) string { return prefix + "{..}" }
 
 // poolsOf yields the pools of workers that offer a subscription: the id of each offer that lists it, and each open
@@ -131,6 +136,7 @@ func (d *Draft) ForgetOffer(o *Offer) {
 func (d *Draft) enqueueOffered(o *Offer) {
 	d.enqueueNames(o.Group, o.CanServe)
 	for _, prefix := range o.Prefixes { // a declared name without a placement is queued already
+		// Another offer has the same prefix, so nothing changes for these names.
 		if d.Offers.withPrefix(o.Group, prefix) > 1 {
 			continue
 		}

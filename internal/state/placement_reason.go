@@ -5,7 +5,7 @@ import "strings"
 // Reason says why a worker got a subscription. It is "" if that worker had the least load.
 type Reason string
 
-// The reasons. Each of the others is made by PassedOver.
+// The reasons for a move. PassedOver builds the remaining ones.
 const (
 	ForBalance  Reason = "balancing"
 	ForRoom     Reason = "room"
@@ -19,14 +19,15 @@ const (
 
 const passedOver = "over "
 
-// PassedOver is the reason if a worker with less load had an objection against it.
+// PassedOver returns the Reason for choosing a worker because a less loaded worker was ruled out by the given
+// objection.
 func PassedOver(objection string) Reason { return Reason(passedOver + objection) }
 
-// Objection is the inverse of PassedOver.
+// Objection returns the objection from a Reason that PassedOver has built.
 func (r Reason) Objection() (words string, found bool) {
 	return strings.CutPrefix(string(r), passedOver)
 }
 
-// Elective reports whether the subscription could have stayed where it was. If such a move ends badly, its worker has a
-// Setback.
+// IsOptional reports whether the move was only an optimisation, so that the subscription could have stayed where it
+// was. If such a move fails, its target worker gets a Setback.
 func (r Reason) IsOptional() bool { return r == ForBalance || r == ForRoom }

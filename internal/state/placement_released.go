@@ -7,11 +7,11 @@ import (
 	"github.com/coordsvc/coordsvc/internal/failures"
 )
 
-// A released leader may take over at any time. So a placement keeps the fields that such a leader reads, although no
-// rule reads them any more.
+// A replica that runs an older release may become the leader at any time. So a placement keeps the fields that older
+// releases read, although the current rules no longer use them.
 
-// fillReleasedFields derives those fields. Version e4b7771 reads Losses. Version 3a8643e finds a version failing if two
-// bad runs have Convicts, and ignores those that are Redeemed.
+// fillLegacyFields derives the fields that only older releases read. Release e4b7771 reads Losses. Release 3a8643e
+// considers a version failing if two bad runs have Convicts set, and ignores those with Redeemed.
 func (x *Placement) fillLegacyFields() {
 	x.Losses = x.newestCrashes()
 	x.FirstFailing = nil
@@ -41,7 +41,7 @@ func (x *Placement) newestCrashes() (crashes []failures.BadRun) {
 	return crashes[max(0, len(crashes)-kept):]
 }
 
-// loaded fills in BadRuns from Losses, for a record that version e4b7771 of coordsvc wrote. If the subscription is
+// afterLoad fills in BadRuns from Losses, for a record that version e4b7771 of coordsvc wrote. If the subscription is
 // resting, all those crashes count as its streak.
 func (x *Placement) afterLoad() {
 	if len(x.BadRuns) > 0 {

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// VoidUpTo returns the highest fencing token of a group that is from before a known restore of the store, or 0.
+// LastVoidToken returns a group's highest fencing token that a restore from a backup has invalidated, or 0.
 func (s *State) LastVoidToken(group string) uint64 {
 	upTo := s.Terms.record().VoidTokens
 	if f := s.Fleets.Get(group); f != nil {
@@ -21,8 +21,9 @@ func (s *State) HasVoidOwner(x *Placement) bool {
 	return x.Owned() && x.Token <= s.LastVoidToken(x.Group)
 }
 
-// UnknownUntil returns until when a worker without a record may be running a subscription, or zero. That is so after
-// the store was emptied or restored, unless the subscription has had an owner since.
+// OwnerUnknownUntil returns the time until which a worker that the service does not know may be running the
+// subscription, or zero. That can happen after the store was emptied or restored, unless the subscription has had an
+// owner since.
 func (s *State) OwnerUnknownUntil(x *Placement) (until time.Time) {
 	if f := s.Fleets.Get(x.Group); f != nil && x.Token <= s.LastVoidToken(x.Group) {
 		return f.GatherUntil

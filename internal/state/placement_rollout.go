@@ -15,7 +15,7 @@ import (
 // rules/placement/rollout.go.
 type Rollout struct {
 	Group string `json:"group"`
-	// Number is that of the ledger entry in which it began.
+	// Number is the number of the ledger entry in which the rollout began.
 	Number uint64 `json:"number"`
 	failures.NewVersion
 	// From has the versions that it replaces.
@@ -24,14 +24,15 @@ type Rollout struct {
 	// EndedAt and End are zero while it is the group's current rollout.
 	EndedAt time.Time  `json:"ended_at,omitzero"`
 	End     RolloutEnd `json:"end,omitempty"`
-	// UndoneAt is the time of the newest drain, if that was of a new worker and none has joined since.
+	// UndoneAt is when a worker of the new version last began to drain, which suggests a rollback. It is reset when
+	// another worker drains, or a new one joins.
 	UndoneAt time.Time `json:"undone_at,omitzero"`
 	// LostAt is when a new worker crashed, if none has joined or drained since.
 	LostAt time.Time `json:"lost_at,omitzero"`
-	// OutageAt is when a retry on an old version last showed an outage.
+	// OutageAt is when a retry last failed on an old version too, which indicates an outage rather than a bad version.
 	OutageAt time.Time `json:"outage_at,omitzero"`
-	// Probe is the marked subscription that tries the new version for all, or "". ProbedAt is when the previous one
-	// lost its marks.
+	// Probe is the one failed subscription that retries the new version on behalf of the others, or "". ProbedAt is
+	// when the previous probe recovered.
 	Probe    string    `json:"scout,omitempty"`
 	ProbedAt time.Time `json:"scouted_at,omitzero"`
 	// FailingSince is when subscription.rollout_failing was emitted. It is zero while that alarm is not open.
@@ -43,7 +44,7 @@ type Rollout struct {
 	// LongestGap is the longest time for which a subscription did not run, until a start in this rollout.
 	LongestGap time.Duration `json:"longest_gap_ns,omitempty"`
 
-	// Only a rollout of workers that choose their own work has the rest. Its table is in rules/peers/rollout.go.
+	// The remaining fields are set only for a rollout of watched workers. See rules/peers/rollout.go.
 
 	// MovedAt is when a run last began on the new version, or ended on an old one.
 	MovedAt time.Time `json:"moved_at,omitzero"`
@@ -55,11 +56,11 @@ type Rollout struct {
 	Uncertain bool `json:"uncertain,omitempty"`
 	// Due is written only by version 219b78f.
 	Due time.Time `json:"due,omitzero"`
-	// Left says why it has ended without being complete.
+	// Left says why the rollout ended without completing.
 	Left string `json:"left,omitempty"`
 }
 
-// The limits of both kinds of rollout.
+// These limits apply to rollouts of both placed and watched workers.
 const (
 	// RolloutsKept limits the rollouts of a group, and RolloutsKeptFor their age.
 	RolloutsKept    = 20
@@ -71,7 +72,7 @@ const (
 // RolloutEnd says how a rollout has ended.
 type RolloutEnd string
 
-// The ends. A rollout is abandoned if it is undone or replaced while it is not failing.
+// The ways in which a rollout can end. It is abandoned if it is rolled back or superseded while it is not failing.
 const (
 	RolloutComplete  RolloutEnd = "complete"
 	RolloutFailing   RolloutEnd = "failing"
@@ -81,7 +82,7 @@ const (
 // Start returns the time from which the rollout's duration and its chart count.
 func (r *Rollout) Start() time.Time { return cmp.Or(r.FirstDrainAt, r.BeganAt) }
 
-// ForJudgement returns the zero value if r is nil.
+// ForFailureRules returns the fields that package failures needs, or the zero value if r is nil.
 func (r *Rollout) ForFailureRules() failures.Rollout {
 	if r == nil {
 		return failures.Rollout{}
@@ -89,13 +90,14 @@ func (r *Rollout) ForFailureRules() failures.Rollout {
 	return failures.Rollout{NewVersion: r.NewVersion, Number: r.Number, BeganAt: r.BeganAt, OutageAt: r.OutageAt}
 }
 
-// Has reports whether a worker runs the new version. It is false if r is nil.
+// OnNewVersion reports whether a worker runs the new version. It is false if r is nil.
 func (r *Rollout) OnNewVersion(p *Peer) bool { return r != nil && r.Includes(p.Version(), p.StartedAt) }
 
 // Unlabelled is true if the group's workers have no label "version".
 func (r *Rollout) Unlabelled() bool { return r != nil && !r.Since.IsZero() }
 
-// name is the group for the current rollout. The ended ones sort below it, the newest first.
+// name returns the record's key. The current rollout is keyed by its group alone, and the ended ones sort after it, the
+// newest first.
 func (r *Rollout) name() string {
 	if r.End == "" {
 		return r.Group
@@ -146,7 +148,7 @@ func (t *Rollouts) Of(group string) iter.Seq[*Rollout] {
 	}
 }
 
-// Newest returns the first rollout that Of yields, or nil.
+// Newest returns a group's most recent rollout, or nil.
 func (t *Rollouts) Newest(group string) *Rollout {
 	for r := range t.Of(group) {
 		return r
@@ -154,7 +156,7 @@ func (t *Rollouts) Newest(group string) *Rollout {
 	return nil
 }
 
-// LastForward returns a group's newest rollout that did not undo the one before it, or nil.
+// LastForward returns a group's newest rollout that was not a rollback of the one before it, or nil.
 func (t *Rollouts) LastForward(group string) (forward *Rollout) {
 	undone := true
 	for _, r := range slices.Backward(slices.Collect(t.Of(group))) {
@@ -176,7 +178,7 @@ func (r *Rollout) undoes(before *Rollout) bool {
 // EndedBy yields the rollouts that had ended by a time.
 func (t *Rollouts) EndedBy(at time.Time) iter.Seq[*Rollout] { return due(&t.Table, t.byEnd, at) }
 
-// Holds reports whether a rollout is of this table, and so of its kind of work.
+// Contains reports whether the rollout is stored in this table. Placed and watched rollouts have separate tables.
 func (t *Rollouts) Contains(r *Rollout) bool {
 	stored := t.Get(r.name())
 	return stored != nil && stored.Number == r.Number && stored.Version == r.Version
@@ -217,7 +219,7 @@ func (t *Peers) CountAvailableOn(group, version string) int {
 	return t.Span(t.byAvailable, group, version).Count()
 }
 
-// MixedOpen reports whether a group's Open workers run several versions.
+// HasMixedAvailable reports whether the placed workers that can get work run more than one version.
 func (t *Peers) HasMixedAvailable(group string) bool {
 	open := t.Span(t.byAvailable, group)
 	first, _ := open.First("")
@@ -231,13 +233,13 @@ func (t *Peers) Versions(group string) iter.Seq[string] {
 	return t.CountedKeys(t.workerCounts).Under(group, versions).Parts()
 }
 
-// AnyNew reports whether the new version has an Open worker.
+// AnyOnNewVersion reports whether any worker of the rollout's new version can get work.
 func (t *Peers) AnyOnNewVersion(r *Rollout) bool {
 	_, found := t.Span(t.byAvailable, r.Group, r.Version).First(timeKey(r.Since))
 	return found
 }
 
-// AnyOld reports whether another version has an Open worker.
+// AnyOnOldVersion reports whether any worker of another version than the rollout's can get work.
 func (t *Peers) AnyOnOldVersion(r *Rollout) bool {
 	open := t.Span(t.byAvailable, r.Group)
 	first, found := open.First("")
@@ -245,10 +247,11 @@ func (t *Peers) AnyOnOldVersion(r *Rollout) bool {
 	return later || found && first < Name(r.Version, timeKey(r.Since))
 }
 
-// RolloutCursor names a group's first placement that may have yet to work on the new version of its rollout, or is "".
+// RolloutCursor returns the key of the group's first placement that may not have run on the rollout's new version yet,
+// or "".
 func (d *Draft) RolloutCursor(group string) string { return d.rolloutCursor[group] }
 
-// SetRolloutCursor remembers that placement, so that the next search begins there.
+// SetRolloutCursor stores the position at which the next search for such a placement resumes.
 func (d *Draft) SetRolloutCursor(group, name string) {
 	if d.rolloutCursor == nil {
 		d.rolloutCursor = map[string]string{}
@@ -259,7 +262,7 @@ func (d *Draft) SetRolloutCursor(group, name string) {
 // LastSuccess returns when a step last succeeded in a rollout, on any version. It is zero after a failover.
 func (d *Draft) LastSuccess(r *Rollout) time.Time { return d.lastSuccess[r.Group] }
 
-// NoteSuccess remembers that time.
+// SetLastSuccess records that a step has succeeded during a rollout.
 func (d *Draft) SetLastSuccess(r *Rollout, at time.Time) {
 	if d.lastSuccess == nil {
 		d.lastSuccess = map[string]time.Time{}

@@ -10,13 +10,14 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state/table"
 )
 
-// Run is one grant of a subscription: one process, and one fencing token.
+// Run is one period in which one process owns a subscription, under one fencing token.
 type Run struct {
 	Group        string `json:"group"`
 	Subscription string `json:"subscription"`
 	Process
 	Token uint64 `json:"token"`
-	// Preparation is true if the process failed before its grant. Token then only orders the runs.
+	// Preparation is true if the process failed while it was preloading the subscription, before it became the owner.
+	// Token is then used only for sorting.
 	Preparation bool `json:"preparation,omitempty"`
 	RunState
 	// EndedAt is zero until the run has ended. After a crash, it is when the worker was last seen or connected.
@@ -46,7 +47,8 @@ type RunState struct {
 	Detail string `json:"detail,omitempty"`
 }
 
-// UnlabelledStart returns the StartedAt of a run on the worker.
+// UnlabelledStart returns when the worker's process started if it has no version label, and otherwise zero. The start
+// time then tells old workers from new ones.
 func (p *Peer) UnlabelledStart() time.Time {
 	if p.Version() != "" {
 		return time.Time{}
@@ -82,7 +84,7 @@ type EntryRuns struct {
 	Runs []Run `json:"runs"`
 }
 
-// loaded saves memory in a decoded record. Most of its runs have the same worker, and can share their strings.
+// afterLoad saves memory in a decoded record. Most of its runs have the same worker, and can share their strings.
 func (r *EntryRuns) afterLoad() {
 	r.Runs = slices.Clone(r.Runs) // drop the spare capacity
 	for i := 1; i < len(r.Runs); i++ {
@@ -131,7 +133,7 @@ func newRuns() Runs {
 	return t
 }
 
-// History returns the records by age and group.
+// History returns a view of the table by age and group, which is used to delete the oldest runs.
 func (t *Runs) History() History { return History{rows: &t.Rows, byGroup: t.byGroup} }
 
 // Newest yields the ended runs of a subscription, the newest first.
@@ -165,7 +167,7 @@ func (t *Runs) Find(group, sub string, token uint64) (newest Run, found bool) {
 	return newest, found
 }
 
-// newestSuperseded returns the token of a subscription's newest run that has RunsKept newer ones, or 0.
+// newestSuperseded returns the token of a subscription's newest run that is beyond the RunsKept most recent ones, or 0.
 func (t *Runs) newestSuperseded(group, sub string) uint64 {
 	newer := 0
 	for key := range t.Span(t.bySubscription, group, sub).Parts() {
@@ -177,7 +179,8 @@ func (t *Runs) newestSuperseded(group, sub string) uint64 {
 	return 0
 }
 
-// Superseded reports whether each run of a record has RunsKept newer runs of its subscription.
+// Superseded reports whether a record can be deleted, because each of its runs is beyond the RunsKept most recent runs
+// of its subscription.
 func (t *Runs) Superseded(r *EntryRuns) bool {
 	for i := range r.Runs {
 		if run := &r.Runs[i]; run.Token > t.newestSuperseded(run.Group, run.Subscription) {
@@ -230,5 +233,5 @@ func (d *Draft) ForgetRuns(c Trim) {
 	put(d, &d.Runs.Table, c.Record, rest)
 }
 
-// Repetitive implements table.Repetitive.
+// Repetitive marks the record for compression at any size.
 func (*EntryRuns) Repetitive() {}

@@ -8,15 +8,16 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state/table"
 )
 
-// Setback counts the rounds of balancing that have ended badly on a worker.
+// Setback counts the rebalancing moves to a worker that have failed. The higher the count, the longer balancing avoids
+// the worker.
 type Setback struct {
 	// Count is from 1 to MaxSetbacks.
 	Count int `json:"count"`
-	// At is when the newest ended.
+	// At is when the most recent move failed.
 	At time.Time `json:"at"`
 }
 
-// MaxSetbacks is the count at which a worker's wait is longest.
+// MaxSetbacks is the count at which the delay before the next move to the worker stops growing.
 const MaxSetbacks = 5
 
 func (p *Peer) lostSetbackKeys(keys *table.Keys) {
@@ -25,8 +26,8 @@ func (p *Peer) lostSetbackKeys(keys *table.Keys) {
 	}
 }
 
-// LostSetbacks looks at the setbacks of a group's stale workers since a time. For each count, it returns the earliest
-// time of one, or zero.
+// SetbacksOfStale considers the setbacks that a group's stale workers have had since the given time. It returns the
+// time of the earliest one for each value of Count, or zero.
 func (t *Peers) SetbacksOfStale(group string, since time.Time) (earliest [MaxSetbacks + 1]time.Time) {
 	if t.IndexLen(t.byLostSetback) == 0 {
 		return earliest

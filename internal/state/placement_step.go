@@ -16,32 +16,35 @@ type Step struct {
 
 	// Timeout is when the worker cancels a step, or 0.
 	Timeout time.Duration `json:"timeout_ns,omitempty"`
-	// NotRunYet is true until the first success, unless a worker has saved without reporting its results.
+	// NotRunYet is true until the first step succeeds. It is false if a worker saves checkpoints without reporting its
+	// steps.
 	NotRunYet bool `json:"not_run_yet,omitempty"`
 	// SucceededAt is the end of the last successful step, Took its duration, and SucceededOn its worker's version.
 	SucceededAt time.Time     `json:"succeeded_at,omitzero"`
 	Took        time.Duration `json:"took_ns,omitempty"`
 	SucceededOn string        `json:"succeeded_on,omitempty"`
-	// Error is that of the last failed step, however long ago.
+	// Error is the error of the last failed step, even if later steps have succeeded.
 	Error   string    `json:"error,omitempty"`
 	ErrorAt time.Time `json:"error_at,omitzero"`
-	// ReshapedIn is the number of the rollout whose new version has changed the form of the value, or 0.
+	// ReshapedIn is the number of the rollout whose new version changed the checkpoint's JSON structure, or 0.
 	ReshapedIn uint64 `json:"reshaped_in,omitempty"`
 }
 
-// StepRun is the part of a Step that begins anew with each grant.
+// StepRun has the fields of a Step that are reset for each new owner.
 type StepRun struct {
-	// Token and Sequence are those of the save that has brought the newest report.
+	// Token and Sequence identify the save that carried the newest report.
 	Token     uint64 `json:"token"`
 	Sequence  int64  `json:"sequence,omitempty"`
 	Succeeded int64  `json:"succeeded,omitempty"`
 	Failed    int64  `json:"failed,omitempty"`
-	// StopBy is when the worker will cut the step that delays its stop. CutBy names the setting, once it has.
+	// StopBy is when the worker will cancel a step that is delaying its stop. After that, CutBy names the setting that
+	// imposed the limit.
 	StopBy time.Time `json:"stop_by,omitzero"`
 	CutBy  string    `json:"cut_by,omitempty"`
 }
 
-// Step returns the record of the step, or nil. A released leader stores newer saves beside an unchanged StoredStep.
+// Step returns the reported state of the step handler, or nil if it is missing or outdated. It becomes outdated when an
+// older release stores a save without updating it.
 func (c *Checkpoint) Step() *Step {
 	if c == nil || c.StoredStep == nil || c.StoredStep.Token != c.Token || c.StoredStep.Sequence != c.Sequence {
 		return nil
@@ -49,7 +52,8 @@ func (c *Checkpoint) Step() *Step {
 	return c.StoredStep
 }
 
-// StepOfRun returns a subscription's step if its newest owner has reported it, or nil. x may be nil.
+// StepOfRun returns the state of a subscription's step handler if the current owner has reported it, or nil. x may be
+// nil.
 func (s *State) StepOfRun(x *Placement) *Step {
 	if x == nil || s.Checkpoints.Len() == 0 {
 		return nil
@@ -60,7 +64,8 @@ func (s *State) StepOfRun(x *Placement) *Step {
 	return nil
 }
 
-// StepOf is StepOfRun, but also spans a handover. An owner that serves without a report has another kind of handler.
+// StepOf is like StepOfRun, but during a handover it returns the previous owner's report. If the new owner serves for a
+// while without reporting, its handler is not a step, and the result is nil.
 func (s *State) StepOf(x *Placement, now time.Time) *Step {
 	if x.Phase == model.PhaseServing && now.Sub(x.Since) >= failures.MinHealthyRun {
 		return s.StepOfRun(x)
@@ -68,11 +73,11 @@ func (s *State) StepOf(x *Placement, now time.Time) *Step {
 	return s.Checkpoints.Get(x.Name()).Step()
 }
 
-// Periodic is false for nil.
+// Periodic reports whether the step runs at a fixed interval. The receiver may be nil.
 func (s *Step) Periodic() bool { return s != nil && s.Every > 0 }
 
-// Oversleeps reports whether the next step is over a year away, which its period does not explain. Its handler has
-// probably passed a timestamp as a delay. It is false for nil.
+// IsDueImplausiblyLate reports whether the next step is over a year away, which its period does not explain. Its
+// handler has probably passed a timestamp as a delay. It is false for nil.
 func (s *Step) IsDueImplausiblyLate(now time.Time) bool {
 	const year = 366 * 24 * time.Hour
 	return s != nil && s.DueAt.Sub(now) > max(year, s.Every+s.Every/2)
@@ -106,7 +111,7 @@ func (t *Checkpoints) LateBy(group string, at time.Time) iter.Seq[string] {
 	}
 }
 
-// StepResults are the news of one report, for the metrics.
+// StepResults has the steps that one report has added, for the metrics.
 type StepResults struct {
 	model.StepCounts
 

@@ -9,7 +9,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state/table"
 )
 
-// Standing returns the subscription's failures beside its present run.
+// FailureStatus returns the subscription's failure history together with its current run.
 func (x *Placement) FailureStatus() failures.Status {
 	return failures.Status{
 		History: &x.History, Subscription: x.Subscription, Token: x.Token, Serving: x.Phase == model.PhaseServing,
@@ -17,7 +17,8 @@ func (x *Placement) FailureStatus() failures.Status {
 	}
 }
 
-// LastOfStreak is that of the History. It also takes a nil placement.
+// LastOfStreak returns the newest failed run of the current streak, or nil. Unlike History.LastOfStreak, it accepts a
+// nil receiver.
 func (x *Placement) LastOfStreak() *failures.BadRun {
 	if x == nil {
 		return nil
@@ -82,9 +83,9 @@ func (t *Placements) addStreakIndexes() {
 	t.suspectCounts = addTally(&t.Table, (*Placement).countSuspect)
 }
 
-// countSuspect adds the subscription to the tally that Suspects reads. The key is a process, and the number of crashes
-// in the streak including a crash of that process. The rules record a crash one subscription at a time. The
-// subscription's count under that key is the same before and after its turn, so the order does not matter.
+// countSuspect adds the subscription to the counters that Suspects reads. A counter's key is a process, and the number
+// of crashes that the streak has if that process crashes. The rules record a crash for one subscription at a time, and
+// this key is the same before and after that, so their order does not matter.
 func (x *Placement) countSuspect(keys *table.Keys) {
 	crashes := x.Crashes()
 	if crashes == 0 {
@@ -92,6 +93,7 @@ func (x *Placement) countSuspect(keys *table.Keys) {
 	}
 	if x.Phase == model.PhaseStarting || x.Phase == model.PhaseServing {
 		next := crashes + 1
+		// The streak is full, so the next crash replaces an earlier one.
 		if x.Streak >= failures.MaxBadRuns && !x.BadRuns[1].Failed {
 			next = crashes
 		}
@@ -113,7 +115,8 @@ func (t *Placements) Suspects(group string, p Process) (crashes, subscriptions i
 	return int(fromDescending(key)), t.Counter(t.suspectCounts, group, p.ID, p.Incarnation, key)
 }
 
-// TrialOn adds up the blame of a worker's subscriptions that are on trial.
+// BlameOn returns the total blame of the subscriptions on a worker that are suspected of having crashed an earlier
+// owner.
 func (t *Placements) BlameOn(group, id string) int {
 	return t.Counter(t.trialCounts, group, id)
 }
@@ -122,8 +125,8 @@ func (x *Placement) awaitsTrial() bool {
 	return x != nil && x.OnTrial() && !x.Owned() && !x.Resting && x.NotBefore.IsZero() && x.Pause == nil
 }
 
-// NextToAcquit returns one of a group's suspects without an owner, or nil. It skips bystanders: nobody accuses them,
-// and Proof must still recognise their runs.
+// NextToAcquit returns one of a group's subscriptions that is suspected of a crash and has no owner, or nil. It skips
+// those that merely shared a worker with the culprit, because TimeToProveHealthy must still recognise their runs.
 func (t *Placements) NextToAcquit(group string) *Placement {
 	bystanderBlame := SortableUint(failures.WholeBlame / failures.Bystander)
 	key, found := t.Span(t.awaitingTrial, group).First(table.After(bystanderBlame))
@@ -134,7 +137,8 @@ func (t *Placements) NextToAcquit(group string) *Placement {
 	return x
 }
 
-// LeastBlameAwaitingTrial looks at a group's suspects without an owner. If there is none, it returns WholeBlame.
+// LeastBlameAwaitingTrial returns the lowest blame among a group's subscriptions that are suspected of a crash and wait
+// for an owner. If there is none, it returns WholeBlame.
 func (t *Placements) LeastBlameAwaitingTrial(group string) int {
 	if x := firstRecord(&t.Table, t.awaitingTrial, group); x != nil {
 		return x.Blame()
@@ -142,7 +146,8 @@ func (t *Placements) LeastBlameAwaitingTrial(group string) int {
 	return failures.WholeBlame
 }
 
-// enqueueNextSuspects queues the suspects that have waited for the last one with the given blame.
+// enqueueNextSuspects queues the crash suspects with the next higher blame, once no suspect with the given blame is
+// waiting for an owner.
 func (d *Draft) enqueueNextSuspects(group string, blame int) {
 	if least := d.Placements.LeastBlameAwaitingTrial(group); least > blame {
 		for name := range d.Placements.KeysUnder(d.Placements.awaitingTrial, group, SortableUint(uint64(least))) {
@@ -151,7 +156,8 @@ func (d *Draft) enqueueNextSuspects(group string, blame int) {
 	}
 }
 
-// Unproved yields the subscriptions of a worker that are unproved.
+// Unproved yields a worker's subscriptions that have failed recently, and have not yet run long enough to count as
+// healthy.
 func (t *Placements) Unproved(group, id string) iter.Seq[*Placement] {
 	return func(yield func(*Placement) bool) {
 		for name := range t.KeysUnder(t.unproved, group, id) {
@@ -162,7 +168,8 @@ func (t *Placements) Unproved(group, id string) iter.Seq[*Placement] {
 	}
 }
 
-// NextProofOfSuspect returns when the next suspect on a worker will have lasted for its Proof, or zero.
+// NextProofOfSuspect returns the next time at which a crash suspect on the worker will have run long enough to count as
+// healthy, or zero.
 func (t *Placements) NextProofOfSuspect(group, id string, now time.Time) (next time.Time) {
 	if t.BlameOn(group, id) == 0 {
 		return next
@@ -178,10 +185,10 @@ func (t *Placements) NextProofOfSuspect(group, id string, now time.Time) (next t
 	return next
 }
 
-// BacksOff reports whether the subscription waits after a failure, or rests after crashes.
+// BacksOff reports whether the subscription is waiting for a retry after a failure, or is quarantined after crashes.
 func (x *Placement) BacksOff() bool { return x.Resting || !x.NotBefore.IsZero() && !x.AwaitsReturn }
 
-// BackingOff yields a group's subscriptions that back off.
+// BackingOff yields a group's subscriptions that are waiting for a retry, or are quarantined.
 func (t *Placements) BackingOff(group string) iter.Seq[*Placement] {
 	return func(yield func(*Placement) bool) {
 		for name := range t.Span(t.backingOff).InGroup(group).From("") {
@@ -192,8 +199,8 @@ func (t *Placements) BackingOff(group string) iter.Seq[*Placement] {
 	}
 }
 
-// RetryingFrom yields the subscriptions that wait after a failure, and whose streaks began in a period. The caller must
-// reset the Failures of each, so a mass recovery visits a subscription only once.
+// RetryingFrom yields the subscriptions that are waiting for a retry, and that began to fail between from and to. The
+// caller must reset the Failures of each, which removes it from the index and advances the loop.
 func (t *Placements) RetryingFrom(group string, from, to time.Time) iter.Seq[*Placement] {
 	return func(yield func(*Placement) bool) {
 		for {
@@ -208,7 +215,7 @@ func (t *Placements) RetryingFrom(group string, from, to time.Time) iter.Seq[*Pl
 	}
 }
 
-// StreakGrewAfter reports whether any of a group's streaks has had a bad run after the given time.
+// AnyFailedAfter reports whether any of a group's failing subscriptions has failed or crashed after the given time.
 func (t *Placements) AnyFailedAfter(group string, after time.Time) bool {
 	_, found := t.Span(t.byLastBadRun, group).First(table.After(timeKey(after)))
 	return found
@@ -220,7 +227,8 @@ func (t *Placements) FirstCrashAfter(group string, after time.Time) (at time.Tim
 	return timeOfKey(key), found
 }
 
-// HeldBefore returns that field of a group's earliest crash after the given time.
+// HeldBefore returns BadRun.HeldBefore of a group's earliest crash after the given time: the most subscriptions that a
+// worker ran before the crashes began.
 func (t *Placements) HeldBefore(group string, after time.Time) (held int, found bool) {
 	key, found := t.Span(t.byCrashTime, group).First(table.After(timeKey(after)))
 	if !found {
@@ -235,7 +243,7 @@ func (t *Placements) HeldBefore(group string, after time.Time) (held int, found 
 	return 0, false
 }
 
-// CrashedWith counts the subscriptions that remember a crash of a process.
+// CrashedWith counts the subscriptions whose history records a crash of the given process.
 func (t *Placements) CrashedWith(group string, p Process) int {
 	return t.Span(t.byCrashedProcess, group, p.ID, p.Incarnation).Count()
 }

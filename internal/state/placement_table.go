@@ -30,7 +30,8 @@ const (
 	ownedWeight  = "owned weight"
 	// changingOwner counts the subscriptions of which changesOwner is true.
 	changingOwner = "changing owner"
-	// openRuns counts the runs in all, and with a further part those of a version. Peers has the same counters.
+	// openRuns counts the running subscriptions. With a version as a further key part, it counts those on that version.
+	// Peers has the same counters.
 	openRuns = "open runs"
 )
 
@@ -134,7 +135,7 @@ func (t *Placements) InTransition(group string) int {
 	return t.Counter(t.conditionCounts, group, inTransition)
 }
 
-// Weighed reports whether any of a group's subscriptions has a measured weight.
+// HasWeights reports whether any of a group's subscriptions has a measured weight.
 func (t *Placements) HasWeights(group string) bool {
 	return t.Counter(t.conditionCounts, group, weighed) > 0
 }
@@ -142,7 +143,7 @@ func (t *Placements) HasWeights(group string) bool {
 // Weight adds up the weights of a group's subscriptions.
 func (t *Placements) Weight(group string) int { return t.Counter(t.conditionCounts, group, weight) }
 
-// OwnedWeight is Weight for the subscriptions that have an owner.
+// OwnedWeight returns the total weight of a group's subscriptions that have an owner.
 func (t *Placements) OwnedWeight(group string) int {
 	return t.Counter(t.conditionCounts, group, ownedWeight)
 }
@@ -150,12 +151,12 @@ func (t *Placements) OwnedWeight(group string) int {
 // Count counts the subscriptions that a worker serves, is starting, or will get in a handover.
 func (t *Placements) Count(group, id string) int { return t.Counter(t.loadCounts, group, id) }
 
-// CountOfKind is Count for the subscriptions of one kind.
+// CountOfKind is like Count, but counts only the subscriptions of one Kind, such as "orders-#".
 func (t *Placements) CountOfKind(group, id, kind string) int {
 	return t.Counter(t.loadCounts, group, id, ofKind, kind)
 }
 
-// Load adds up the weights of the subscriptions in a worker's Count.
+// Load returns the total weight of the subscriptions that a worker serves, is starting, or will get in a handover.
 func (t *Placements) Load(group, id string) int { return t.Counter(t.loadCounts, group, id, weight) }
 
 // ServedBy yields the subscriptions that a worker serves, except the failing ones. The longest run is first.
@@ -169,7 +170,7 @@ func (t *Placements) ServedBy(group, id string) iter.Seq[*Placement] {
 	}
 }
 
-// ServingSince returns when the first run of ServedBy began to serve.
+// ServingSince returns when the worker's longest-running subscription began to serve.
 func (t *Placements) ServingSince(group, id string) (since time.Time, found bool) {
 	key, found := t.FirstUnder(t.byServing, group, id, "")
 	if found {

@@ -24,7 +24,8 @@ type PlacedWorker struct {
 	// them that it has loaded.
 	Prepares bool     `json:"prepares,omitempty"`
 	Prepared []string `json:"prepared,omitempty"`
-	// Unproved names the subscriptions whose first step is under way. Their runs prove nothing yet.
+	// Unproved names the subscriptions whose first step is still running, so that their runs cannot count as healthy
+	// yet.
 	Unproved []string `json:"unproved,omitempty"`
 	// CrashCause says why the previous incarnation has ended, or is "".
 	CrashCause string `json:"crash_cause,omitempty"`
@@ -39,7 +40,7 @@ func (w *PlacedWorker) SameOffer(o *PlacedWorker) bool {
 // Placed is true if the peer lets the service choose its subscriptions, and has not stopped yet.
 func (p *Peer) Placed() bool { return p != nil && p.Placement != nil && (!p.Gone() || p.Leaving()) }
 
-// Open is true for a healthy peer that sends can_serve, and is not cordoned.
+// IsAvailable reports whether the peer is a healthy placed worker that is not cordoned.
 func (p *Peer) IsAvailable() bool { return p.Placed() && !p.Gone() && p.Cordon == nil }
 
 // Eligible reports whether the service may give the peer more subscriptions.
@@ -51,7 +52,7 @@ type Cordon struct {
 	Since  time.Time `json:"since"`
 }
 
-// Cordoned is false for nil.
+// Cordoned reports whether an operator has cordoned the worker. The receiver may be nil.
 func (p *Peer) Cordoned() bool { return p != nil && p.Cordon != nil }
 
 // Process returns the identity of the peer's current process.
@@ -71,13 +72,14 @@ func (t *Peers) Workers(group string) int { return t.Counter(t.workerCounts, gro
 // Cordoned counts a group's healthy workers that are cordoned.
 func (t *Peers) Cordoned(group string) int { return t.Counter(t.workerCounts, group, cordoned) }
 
-// Sharing returns how many workers share a group's load, for computing a mean. It is at least 1.
+// CountSharingLoad returns how many workers share a group's load, for computing a mean. It is at least 1.
 func (t *Peers) CountSharingLoad(group string) int { return max(1, t.Workers(group)-t.Cordoned(group)) }
 
-// Places adds up the capacities of a group's healthy workers that are not cordoned.
+// TotalCapacity adds up the capacities of a group's healthy workers that are not cordoned.
 func (t *Peers) TotalCapacity(group string) int { return t.Counter(t.workerCounts, group, places) }
 
-// Capacities yields each capacity among those workers, the largest first, with the number of workers that have it.
+// Capacities yields each distinct capacity of a group's healthy, uncordoned workers, the largest first, with the number
+// of workers that have it.
 func (t *Peers) Capacities(group string) iter.Seq2[int, int] {
 	return func(yield func(capacity, workers int) bool) {
 		for key := range t.CountedKeys(t.workerCounts).Under(group, sized).From("") {
@@ -89,8 +91,7 @@ func (t *Peers) Capacities(group string) iter.Seq2[int, int] {
 	}
 }
 
-// Choosers counts a group's healthy peers that pick their subscriptions themselves, instead of letting the service
-// choose.
+// CountHealthyWatched counts a group's healthy watched workers.
 func (t *Peers) CountHealthyWatched(group string) int {
 	return t.CountWithStatus(group, model.StatusHealthy) - t.Counter(t.workerCounts, group, healthy)
 }
@@ -100,7 +101,7 @@ func (t *Peers) DifferentOffers(group string) int {
 	return t.CountedKeys(t.workerCounts).Under(group, offering).Count()
 }
 
-// Mixed reports whether a group's workers run several software versions.
+// HasMixedVersions reports whether a group's workers run several software versions.
 func (t *Peers) HasMixedVersions(group string) bool {
 	return t.CountedKeys(t.workerCounts).Under(group, versions).Count() > 1
 }
@@ -132,17 +133,18 @@ func (t *Peers) Runners(group, sub string, limit int) (runners []*Peer) {
 // full replaces the offer id in the index key of a worker that has no free capacity.
 const full = "full"
 
-// loadDigits is enough for all the subscriptions of a group on one worker.
+// loadDigits is the width of a load in an index key. It is enough even if one worker has all of a group's
+// subscriptions.
 const loadDigits = 10
 
-// burden is what a worker is charged with: see Placements.Count and Placements.Load.
+// workerLoad is the number and the total weight of a worker's subscriptions.
 type workerLoad struct{ count, load int }
 
 func (s *State) workerLoadOf(group, id string) workerLoad {
 	return workerLoad{s.Placements.Count(group, id), s.Placements.Load(group, id)}
 }
 
-// burdenOn returns what the subscription adds to the burden of a worker.
+// loadOn returns what the subscription adds to the load of the given worker.
 func (x *Placement) loadOn(id string) workerLoad {
 	if x.CountsAgainst() != id {
 		return workerLoad{}
@@ -167,7 +169,7 @@ func (s *State) loadKeys(p *Peer, b workerLoad, list func(string)) {
 	s.Offers.LookUp(p.Group, p.Placement.OfferID).openRangeKeys(place, list)
 }
 
-// openKeys generates a worker's keys in the pools of its offer's open ranges. o may be nil.
+// openRangeKeys generates a worker's index keys for each open range of its offer. o may be nil.
 func (o *Offer) openRangeKeys(place string, list func(string)) {
 	if o == nil {
 		return
@@ -177,7 +179,8 @@ func (o *Offer) openRangeKeys(place string, list func(string)) {
 	}
 }
 
-// indexOffer is needed because an offer's record may be written or loaded after those of its workers.
+// indexOffer updates the index keys of an offer's workers, because the offer's record may be written or loaded after
+// theirs.
 func (s *State) indexOffer(name string, old, o *Offer) {
 	for _, place := range slices.Collect(table.SpanOf(&s.workersByLoad).Under(SplitName(name)).From("")) {
 		old.openRangeKeys(place, s.workersByLoad.Delete)
@@ -206,7 +209,7 @@ func (s *State) indexPlacement(_ string, old, x *Placement) {
 	}
 }
 
-// reseat updates a worker's index keys after one subscription's part of its burden has changed.
+// reindexLoad updates a worker's index keys after one subscription's share of its load has changed.
 func (s *State) reindexLoad(group, id string, oldPart, newPart workerLoad) {
 	if oldPart == newPart {
 		return
@@ -276,7 +279,8 @@ func (s *State) WorkersByLoad(group string) iter.Seq[*Peer] {
 	}
 }
 
-// Replaced is a process that still owned subscriptions, and could be reached, after a new one took its instance id.
+// ReplacedProcess is an earlier process of a worker that was still reachable and still owned subscriptions when a new
+// process took over its instance id.
 type ReplacedProcess struct {
 	Incarnation string `json:"incarnation"`
 	// Revision is the revision at which the replaced process's subscription list became empty.

@@ -10,19 +10,19 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model"
 )
 
-// The limits of a RolloutLog.
+// These limit the size of a RolloutLog.
 const (
 	MaxSamples  = 120
 	maxCrashes  = 20
 	MaxGapsKept = 10
 )
 
-// RolloutLog is the history of a rollout of either kind. It is a record of its own, because the Rollout is written at
-// each move.
+// RolloutLog has the data for a rollout's chart and summary. It is a separate record, because the Rollout is rewritten
+// at each move.
 type RolloutLog struct {
 	Group  string `json:"group"`
 	Number uint64 `json:"number"`
-	// Samples are sorted by time. Each holds until the next.
+	// Samples are sorted by time. Each sample is valid until the next one.
 	Samples []Sample `json:"samples,omitempty"`
 	// CrashCount counts the crashed processes of the new version, and Crashes has the newest of them.
 	CrashCount int     `json:"crash_count,omitempty"`
@@ -31,20 +31,20 @@ type RolloutLog struct {
 	Gaps []WorkGap `json:"gaps,omitempty"`
 }
 
-// Repetitive implements table.Repetitive.
+// Repetitive marks the record for compression at any size.
 func (*RolloutLog) Repetitive() {}
 
-// Sample is a group's Segments from a time on.
+// Sample is one point of a rollout's chart: how many subscriptions were in each state at that time.
 type Sample struct {
 	Segments
 
 	// At is in Unix milliseconds.
 	At int64 `json:"at"`
-	// Crashes counts those up to that time.
+	// Crashes is the total number of crashes up to this sample.
 	Crashes int32 `json:"crashes,omitempty"`
 }
 
-// Time returns At.
+// Time returns the time of the sample.
 func (s *Sample) Time() time.Time { return time.UnixMilli(s.At).UTC() }
 
 func (s *Sample) repeats(earlier []Sample) bool {
@@ -93,7 +93,7 @@ func WithGap(gaps []WorkGap, gap WorkGap) (_ []WorkGap, changed bool) {
 	return gaps[:min(len(gaps), MaxGapsKept)], true
 }
 
-// Longest returns the length of the first gap, or 0.
+// LongestGap returns the length of the longest gap in a sorted list, or 0 if the list is empty.
 func LongestGap(gaps []WorkGap) time.Duration {
 	if len(gaps) == 0 {
 		return 0
@@ -107,27 +107,28 @@ func compareGaps(a, b WorkGap) int {
 
 func (r *Rollout) logName() string { return Name(r.Group, descending(r.Number)) }
 
-// LogOf returns a rollout's log, which is empty if a released leader has recorded the rollout.
+// LogOf returns a rollout's log. It is empty if an older release recorded the rollout.
 func (s *State) LogOf(r *Rollout) RolloutLog {
 	return *cmp.Or(s.RolloutLogs.Get(r.logName()), &RolloutLog{Group: r.Group, Number: r.Number})
 }
 
-// CurrentRollout returns a group's rollout of either kind that has not ended, or nil.
+// CurrentRollout returns a group's unfinished rollout of placed or watched workers, or nil.
 func (s *State) CurrentRollout(group string) *Rollout {
 	return cmp.Or(s.Rollouts.Current(group), s.WatchedRollouts.Current(group))
 }
 
-// logEdits has the logs with changes that are not stored yet. A mass crash thus writes a log once in each entry.
+// logEdits buffers the changes to rollout logs, so that many simultaneous crashes cause only one write in each ledger
+// entry.
 type logEdits struct {
 	editedLogs map[string]*RolloutLog
-	// preludes has the samples of the groups that have orphans, but no rollout yet.
+	// preludes has the chart samples of the groups that have orphans but no rollout yet, in case a rollout follows.
 	preludes map[string][]Sample
 	// SampledAt is when the current rollouts were last compared with their logs, and JudgedAt when the watched ones
 	// were last judged.
 	SampledAt, JudgedAt, LogsStoredAt time.Time
 }
 
-// NewestLog is LogOf with the changes that are not stored yet.
+// NewestLog returns a rollout's log, including the changes that are not stored yet.
 func (d *Draft) NewestLog(r *Rollout) RolloutLog {
 	if edited := d.editedLogs[r.logName()]; edited != nil {
 		return *edited
@@ -142,7 +143,7 @@ func (d *Draft) editLog(r *Rollout, l *RolloutLog) {
 	d.editedLogs[r.logName()] = l
 }
 
-// NoteSample adds the group's present Segments to a rollout's log, if they have changed.
+// RecordSample adds the group's current subscription counts to a rollout's log, if they have changed.
 func (d *Draft) RecordSample(r *Rollout) {
 	l := d.NewestLog(r)
 	next := Sample{Segments: d.Segments(r.Group, r), At: d.Now.UnixMilli(), Crashes: count32(l.CrashCount)}
@@ -153,7 +154,7 @@ func (d *Draft) RecordSample(r *Rollout) {
 	d.editLog(r, &l)
 }
 
-// NoteGap adds a gap to a rollout's log, if it is among the longest.
+// RecordGap adds a gap to a rollout's log, if it is among the longest.
 func (d *Draft) RecordGap(r *Rollout, gap WorkGap) {
 	l := d.NewestLog(r)
 	if gaps, changed := WithGap(l.Gaps, gap); changed {
@@ -162,7 +163,8 @@ func (d *Draft) RecordGap(r *Rollout, gap WorkGap) {
 	}
 }
 
-// NotePrelude samples a group without a rollout while it has orphans, because a deploy may stop the old workers first.
+// SampleBeforeRollout samples a group without a rollout while it has orphans, because a deploy may stop the old workers
+// first.
 func (d *Draft) SampleBeforeRollout(group string) {
 	if d.Peers.Orphaned(group) == 0 {
 		delete(d.preludes, group)
@@ -174,13 +176,13 @@ func (d *Draft) SampleBeforeRollout(group string) {
 	d.preludes[group] = AddSample(d.preludes[group], Sample{Segments: d.Segments(group, nil), At: d.Now.UnixMilli()})
 }
 
-// AdoptPrelude begins the log of a new rollout with its group's prelude.
+// AdoptEarlySamples starts the log of a new rollout with the samples that SampleBeforeRollout has taken.
 func (d *Draft) AdoptEarlySamples(r *Rollout) {
 	d.editLog(r, &RolloutLog{Group: r.Group, Number: r.Number, Samples: d.preludes[r.Group]})
 	delete(d.preludes, r.Group)
 }
 
-// NoteCrash adds a crash of the new version to a rollout's log.
+// RecordCrash adds a crash of the new version to a rollout's log.
 func (d *Draft) RecordCrash(r *Rollout, crash *Crash) {
 	l := d.NewestLog(r)
 	l.CrashCount++
@@ -188,7 +190,7 @@ func (d *Draft) RecordCrash(r *Rollout, crash *Crash) {
 	d.editLog(r, &l)
 }
 
-// WithdrawCrash undoes NoteCrash.
+// WithdrawCrash removes a crash from a rollout's log, after the process has turned out to be alive.
 func (d *Draft) WithdrawCrash(r *Rollout, of model.Process) {
 	l := d.NewestLog(r)
 	l.CrashCount = max(l.CrashCount-1, 0)
@@ -196,7 +198,8 @@ func (d *Draft) WithdrawCrash(r *Rollout, of model.Process) {
 	d.editLog(r, &l)
 }
 
-// noteBeginningOrEnd must be called before a rollout is written to its table.
+// trackBeginOrEnd adds a rollout to BegunOrEnded if it is new or has ended. It must be called before the rollout is
+// written to its table.
 func (d *Draft) trackBeginOrEnd(t *Rollouts, r *Rollout) {
 	if r.End != "" || !t.Contains(r) {
 		d.BegunOrEnded = append(d.BegunOrEnded, r)
@@ -221,7 +224,7 @@ func (d *Draft) StoreLogs() {
 // IsEmpty reports whether the ledger entry has nothing to store so far.
 func (d *Draft) IsEmpty() bool { return len(d.entry.Writes())+len(d.emitted) == 0 }
 
-// CurrentRollouts yields the rollouts of both kinds that have not ended.
+// CurrentRollouts yields the unfinished rollouts of placed and watched workers.
 func (s *State) CurrentRollouts() iter.Seq[*Rollout] {
 	return func(yield func(*Rollout) bool) {
 		for _, t := range []*Rollouts{&s.Rollouts, &s.WatchedRollouts} {
@@ -241,8 +244,8 @@ func (d *Draft) ForgetRollout(t *Rollouts, r *Rollout) {
 	delete(d.editedLogs, r.logName())
 }
 
-// ForgetExcessRollouts keeps RolloutsKept of a group's rollouts in a table. It also deletes a log whose rollout a
-// released leader has deleted.
+// ForgetExcessRollouts deletes a group's oldest rollout if the table has more than RolloutsKept. It also deletes a log
+// that an older release has left without its rollout.
 func (d *Draft) ForgetExcessRollouts(t *Rollouts, group string) {
 	if all := slices.Collect(t.Of(group)); len(all) > RolloutsKept {
 		d.ForgetRollout(t, all[RolloutsKept])

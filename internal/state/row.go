@@ -11,11 +11,11 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state/tree"
 )
 
-// Each subscription of a group has one row, whoever chooses its worker. A subscription that is declared or offered has
-// a Placement. Any other has a row while a worker that chooses its work runs it, has dropped it, or has orphaned it.
-// Rows are not stored: they are an index over those records.
+// Each subscription of a group has one Row, which says whether it runs, for placed and watched work alike. A declared
+// or offered subscription gets it from its Placement. Any other subscription has a Row while a watched worker runs it,
+// has dropped it, or has orphaned it. Rows are derived from those records, and are not stored.
 
-// Row is the condition of a subscription.
+// Row is the condition of a subscription in lists and counts, such as running or without a worker.
 type Row int
 
 // The conditions.
@@ -25,20 +25,22 @@ const (
 	RowRunning
 	// RowHandingOver means that only workers that are shutting down run it.
 	RowHandingOver
-	// RowWithoutWorker and RowUnserved both lack a worker. The second has raised its alarm.
+	// RowWithoutWorker and RowUnserved both mean that no worker runs the subscription. For RowUnserved, the alarm has
+	// been raised.
 	RowWithoutWorker
 	RowUnserved
 	RowStalled
-	// RowCrashLoop has a worker now. Between two workers, the subscription is RowUnserved.
+	// RowCrashLoop means that the subscription has a worker now, but its workers keep crashing. Between two workers, it
+	// is RowUnserved.
 	RowCrashLoop
 	RowPaused
 	rowKinds
 )
 
-// Tally counts a group's rows by condition.
+// Tally counts a group's subscriptions by condition.
 type Tally [rowKinds]int
 
-// Total counts all rows.
+// Total returns the number of subscriptions in all conditions.
 func (t Tally) Total() (n int) {
 	for _, rows := range t {
 		n += rows
@@ -54,18 +56,19 @@ func (t Tally) Plus(other Tally) Tally {
 	return t
 }
 
-// Working counts the rows whose work gets done.
+// Working counts the subscriptions that are running or being handed over.
 func (t Tally) Working() int { return t[RowRunning] + t[RowHandingOver] }
 
-// Missing counts the rows without a worker, with or without an alarm.
+// Missing counts the subscriptions without a worker, whether or not their alarm has been raised.
 func (t Tally) Missing() int { return t[RowWithoutWorker] + t[RowUnserved] }
 
-// Tally returns the one count of a group's subscriptions ("" for all groups), in constant time.
+// Tally counts a group's subscriptions by condition, in constant time. An empty group selects all groups. All pages and
+// commands use this count.
 func (s *State) Tally(group string) Tally {
 	return s.DeclaredTally(group).Plus(s.UndeclaredTally(group))
 }
 
-// DeclaredTally is the part of Tally that has a Placement.
+// DeclaredTally is like Tally, but counts only the subscriptions that have a Placement.
 func (s *State) DeclaredTally(group string) Tally {
 	t := s.rows.notRunning.tally(group)
 	t[RowRunning] = s.Placements.CountIn(group, Served) - t.Total()
@@ -75,10 +78,11 @@ func (s *State) DeclaredTally(group string) Tally {
 	return t
 }
 
-// UndeclaredTally is the part of Tally that only workers report.
+// UndeclaredTally is like Tally, but counts only the subscriptions that are known from watched workers' heartbeats
+// alone.
 func (s *State) UndeclaredTally(group string) Tally { return s.rows.undeclared.tally(group) }
 
-// Undeclared lists the subscriptions of UndeclaredTally, sorted by name.
+// Undeclared lists the subscriptions that are known from watched workers' heartbeats alone, sorted by name.
 func (s *State) Undeclared(group string) List[model.SubscriptionKey] {
 	return listOf(table.SpanOfCounts(&s.rows.undeclared.byName).InGroup(group), readSubscriptionKey)
 }
@@ -151,7 +155,7 @@ func (s *State) runningRow(group, sub string) Row {
 	return RowRunning
 }
 
-// rowIndex has the rows that the table of placements does not count by itself.
+// rowIndex has the conditions of the subscriptions that the counters of the Placements table do not cover.
 type rowIndex struct {
 	undeclared rowSet
 	// notRunning has the placements that are Served, but whose row is not RowRunning.
@@ -160,7 +164,7 @@ type rowIndex struct {
 
 func (x *rowIndex) copy() rowIndex { return rowIndex{x.undeclared.copy(), x.notRunning.copy()} }
 
-// rowSet has rows by the subscription's name, and counts them by group and condition.
+// rowSet maps subscriptions to their conditions, and counts them by group and condition.
 type rowSet struct{ byName, counts tree.Counts }
 
 func (r *rowSet) copy() rowSet { return rowSet{r.byName.Copy(), r.counts.Copy()} }
@@ -177,7 +181,7 @@ func (r *rowSet) tally(group string) (t Tally) {
 	return t
 }
 
-// set adds its effect to change, which the caller must pass to count.
+// set stores a subscription's condition, and adds the difference to change. The caller must then pass change to count.
 func (r *rowSet) set(name string, row Row, change *Tally) {
 	var old int
 	if row == NoRow {
@@ -204,7 +208,7 @@ func (r *rowSet) count(group string, change *Tally) {
 	}
 }
 
-// indexRows updates rows after a write to a record that they depend on.
+// indexRows recomputes the conditions of subscriptions, after a write to a record that they depend on.
 func (s *State) indexRows(group string, subs ...string) {
 	var undeclaredChange, notRunningChange Tally
 	for _, sub := range subs {
@@ -223,7 +227,8 @@ func (s *State) indexRows(group string, subs ...string) {
 	s.rows.notRunning.count(group, &notRunningChange)
 }
 
-// indexRowOfPlacement costs an ordinary group of placed work two lookups.
+// indexRowOfPlacement recomputes a subscription's condition after its placement has changed. A group with only placed
+// workers and no stalls skips that work.
 func (s *State) indexRowOfPlacement(old, x *Placement) {
 	if old != nil && x != nil && old.Condition() == x.Condition() {
 		return

@@ -11,20 +11,22 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state/table"
 )
 
-// keyCheck names the record with the id of the key that all secrets have. It is written last, so a change of the key
-// goes on after a crash. It is encrypted itself, so a wrong key stops the start of a store without webhooks too.
+// keyCheck names the record that says which key all secrets are encrypted with. It is written last, so that an
+// interrupted key rotation resumes after a crash. It is encrypted itself, so that a wrong key prevents the start even
+// if the store has no other secrets.
 const keyCheck = "key-check"
 
-// resealing is the work of writing all secrets again after a change of the key.
+// keyRotation tracks the re-encryption of all secrets after the key has changed.
 type keyRotation struct {
-	// target is the id of the key for which UseKeys has queued that work.
+	// target is the id of the key that the secrets are being re-encrypted with.
 	target string
 	// unsealed has a function for each record that is still to be written.
 	unsealed   []func()
 	unfinished bool
 }
 
-// UseKeys sets the keys of the following writes. If a stored secret may have another key, it queues them all.
+// UseKeys sets the encryption keys for later writes. If any stored secret may have another key, it queues all secrets
+// for re-encryption.
 func (d *Draft) UseKeys(keys seal.Keys) {
 	d.Keys = keys
 	if d.target == keys.ID() {
@@ -62,10 +64,11 @@ func (d *Draft) Reseal() {
 	}
 }
 
-// Resealed reports whether only EndResealing is left to do.
+// Resealed reports whether all secrets have been re-encrypted, so that the caller should call EndResealing.
 func (d *Draft) Resealed() bool { return d.unfinished && len(d.unsealed) == 0 }
 
-// EndResealing records that all secrets have the current key, in the audit too. replica has read the key file.
+// EndResealing records that all secrets now have the current key, and adds an audit record that names the given
+// replica.
 func (d *Draft) EndResealing(replica string) {
 	d.unfinished = false
 	if old := d.recordedKeyID(); old != d.target {
@@ -81,8 +84,8 @@ func (d *Draft) EndResealing(replica string) {
 	}
 }
 
-// SealRecords encrypts the secrets that a store's records have in clear, before they are written to another store.
-// It fails if the others need a key that is missing, because that store would then need two key files.
+// SealRecords encrypts the unencrypted secrets among a store's records, before they are copied to another store. It
+// fails if other records need a key that is missing, because the new store would then need two key files.
 func SealRecords(records map[string][]byte, keys seal.Keys) error {
 	if keys.ID() == seal.None {
 		return nil
@@ -133,7 +136,8 @@ func ForgetSessions(records map[string][]byte) {
 	delete(records, secrets.StoredKey(SessionKey))
 }
 
-// rewrites returns a function for each record with a secret. It writes the record as it is by then.
+// secretRewriters returns one function for each record with a secret. The function rewrites the record's latest version
+// with the current key.
 func secretRewriters(d *Draft, t *anyTable) (all []func()) {
 	if t.holdsSecret == nil {
 		return nil
@@ -148,7 +152,7 @@ func secretRewriters(d *Draft, t *anyTable) (all []func()) {
 
 func isSecret(t *anyTable, r any) bool { return t.holdsSecret != nil && t.holdsSecret(r) }
 
-// pack encodes a record as a store has it.
+// pack encodes a record for the store, and encrypts it if it holds a secret.
 func pack(t *anyTable, c *table.Codec, keys seal.Keys, name, stored string, r any) []byte {
 	value := c.Pack(table.WithUnknown(&t.Rows, name, r))
 	if isSecret(t, r) {

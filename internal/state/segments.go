@@ -2,12 +2,14 @@ package state
 
 import "math"
 
-// Segments is a group's Tally as a rollout's bar shows it. Paused subscriptions are in no segment.
+// Segments counts a group's subscriptions for each segment of a rollout's progress bar. Paused subscriptions are not
+// counted.
 type Segments struct {
 	// New and Old divide the running subscriptions by version. Without a rollout, all are Old.
 	New int32 `json:"new,omitempty"`
 	Old int32 `json:"old,omitempty"`
-	// RoundedOff is what New lacks of its true value, in hundredths. It shows the progress on a few shared queues.
+	// RoundedOff is the rounding error of New, in hundredths. It lets the bar show progress in a group with only a few
+	// shared subscriptions.
 	RoundedOff int32 `json:"rounded_off,omitempty"`
 	// HandingOver has the subscriptions of draining workers, and the placed ones that are stopping or starting.
 	HandingOver   int32 `json:"handing_over,omitempty"`
@@ -16,7 +18,7 @@ type Segments struct {
 	Faulty int32 `json:"faulty,omitempty"`
 }
 
-// fewSubscriptions is the number from which whole subscriptions are exact enough.
+// fewSubscriptions is the number of subscriptions below which Segments also reports the rounding error.
 const fewSubscriptions = 20
 
 // Total adds all segments.
@@ -25,7 +27,7 @@ func (g Segments) Total() int32 { return g.New + g.Old + g.HandingOver + g.Down(
 // Down counts the subscriptions whose work is not being done or handed over.
 func (g Segments) Down() int32 { return g.WithoutWorker + g.Faulty }
 
-// Segments divides a group's subscriptions for a rollout, which may be nil.
+// Segments counts a group's subscriptions for the progress bar of a rollout. r may be nil.
 func (s *State) Segments(group string, r *Rollout) Segments {
 	t := s.Tally(group)
 	moving := s.Placements.Counter(s.Placements.conditionCounts, group, changingOwner)
@@ -52,7 +54,7 @@ func (s *State) Segments(group string, r *Rollout) Segments {
 // changesOwner reports whether a Missing subscription is stopping or starting without a failure.
 func (x *Placement) changesOwner() bool { return x.Owned() && x.Condition() == Missing && !x.Failing() }
 
-// LacksWorker reports whether a subscription is in the segment WithoutWorker.
+// LacksWorker reports whether no worker runs the subscription, and it is not in the middle of a handover either.
 func (s *State) LacksWorker(group, sub string) bool {
 	row := s.Row(group, sub)
 	return (row == RowWithoutWorker || row == RowUnserved) && !s.Placements.LookUp(group, sub).changesOwner()
@@ -60,8 +62,9 @@ func (s *State) LacksWorker(group, sub string) bool {
 
 func count32(n int) int32 { return int32(min(max(n, 0), math.MaxInt32)) }
 
-// NewShare returns which part of a group's sound runs is on a rollout's version. So a subscription that workers of both
-// versions share counts partly for each. The time is bounded, unless the workers have no label.
+// NewVersionShare returns the fraction of a group's healthy runs that is on a rollout's new version. A subscription
+// that workers of both versions share counts partly for each. It reads only counters and a bounded sample, unless the
+// workers have no version label.
 func (s *State) NewVersionShare(r *Rollout) float64 {
 	count := func(key ...string) int {
 		return s.Peers.Counter(s.Peers.conditionCounts, key...) +
@@ -81,7 +84,8 @@ func (s *State) NewVersionShare(r *Rollout) float64 {
 	return min(max(float64(onNew)-faultyOnNew, 0)/sound, 1)
 }
 
-// faultyRuns counts the open runs of the Faulty subscriptions. If they are many, it estimates from the first.
+// faultyRuns counts the runs of subscriptions that are stalled or in a crash loop. If there are many, it extrapolates
+// from a sample.
 func (s *State) faultyRuns(r *Rollout) (all, onNew float64) {
 	const sampled = 500
 	t := s.Tally(r.Group)

@@ -72,7 +72,7 @@ type PlacementTables struct {
 	Runs        Runs
 	Checkpoints Checkpoints
 	Formers     FormerCheckpoints
-	// EarlierFormers are those that a later loss with the same cause has superseded.
+	// EarlierFormers has the previous checkpoint values that a newer value with the same cause has superseded.
 	EarlierFormers FormerCheckpoints
 
 	CheckpointAlarms CheckpointAlarms
@@ -217,7 +217,7 @@ func (s *State) decodeRecord(t *anyTable, stored, name string, sealed []byte) (a
 	return decodeRow(t, name, value)
 }
 
-// Records yields all records as a store has them.
+// Records yields all records in their stored form, with their keys.
 func (s *State) Records() iter.Seq2[string, []byte] {
 	return func(yield func(string, []byte) bool) {
 		own := table.NewCodec() // a separate codec, so that the ledger's writer never waits for this loop

@@ -10,7 +10,7 @@ type ServiceAlarm struct {
 	Reason string    `json:"reason"`
 }
 
-// StoreAlarms has one record from the event store.filling to its end.
+// StoreAlarms is the table of the alarm store.filling. It has one record while that alarm is open.
 type StoreAlarms struct{ Table[*ServiceAlarm] }
 
 const fillingName = "filling"

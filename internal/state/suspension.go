@@ -7,13 +7,13 @@ import "time"
 type Suspension struct {
 	ServiceAlarm
 
-	// Length is the measure. It has been counted up to the time Until.
+	// Length is the total time for which detection was suspended, counted up to the time Until.
 	Length time.Duration `json:"length_ns,omitempty"`
 	Until  time.Time     `json:"until"`
 	Raised bool          `json:"raised,omitempty"`
 }
 
-// Suspensions is the table of that single record.
+// Suspensions is the table that holds the single Suspension.
 type Suspensions struct{ Table[*Suspension] }
 
 const suspensionName = "current"

@@ -7,8 +7,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state/table"
 )
 
-// Go would copy an inlined method into a wrapper for each kind of record, in every package that uses a State. Only All
-// and From are inlined, so that a loop over them allocates nothing.
+// The methods in this file are not inlined, because Go would copy each of them for every kind of record into every
+// package that uses a State. All and From are the exceptions, so that a loop over them allocates nothing.
 
 // Get looks up a record by its name. It returns nil if there is none.
 //

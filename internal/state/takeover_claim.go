@@ -32,7 +32,7 @@ type Claim struct {
 // Name returns the key of the record in its table.
 func (c *Claim) Name() string { return Name(c.Group, c.Subscription) }
 
-// Active reports whether the claim is in force, so that no other peer can claim the subscription.
+// Active reports whether the claim is still valid, so that no other peer can claim the subscription.
 func (c *Claim) Active() bool { return c != nil && c.State == model.ClaimActive }
 
 // Claims is the table of each subscription's newest claim, keyed by group and subscription.

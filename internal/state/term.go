@@ -7,8 +7,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state/table"
 )
 
-// Gap is a range of ledger entry numbers that a new leader skipped, so this store has never used them. A worker can
-// know such a number only if the store was restored from a backup, and has lost entries.
+// SkippedRange is a range of ledger entry numbers that a new leader skipped, so this store has never used them. A
+// worker can know such a number only if the store was restored from a backup, and has lost entries.
 type SkippedRange struct {
 	// LastStored is the number of the newest ledger entry that the new leader found in the store. The skipped numbers
 	// start at LastStored + 1.
@@ -23,7 +23,8 @@ type Terms struct {
 	Gaps []SkippedRange `json:"gaps"`
 	// BeganAt is when the newest leader wrote its first entry, or zero.
 	BeganAt time.Time `json:"began_at,omitzero"`
-	// VoidTokens is as in Fleet, for all groups. `coordsvc store restore` sets it to the LastSkipped of its gap.
+	// VoidTokens is the highest fencing token that a restore has invalidated, in all groups. `coordsvc store restore`
+	// sets it to the last entry number that it skips.
 	VoidTokens uint64 `json:"void_tokens,omitempty"`
 }
 
@@ -66,8 +67,8 @@ func (t *TermLog) FollowsRestore() bool {
 	return r.VoidTokens != 0 && n > 1 && r.Gaps[n-2].LastSkipped == r.VoidTokens
 }
 
-// Inherited reports whether the given fencing token was issued before the last failover. Such a token is unsafe for new
-// work, because the store might have been restored from a backup.
+// IsFromEarlierTerm reports whether the given fencing token was issued before the last failover. Such a token is unsafe
+// for new work, because the store might have been restored from a backup.
 func (t *TermLog) IsFromEarlierTerm(token uint64) bool { return token <= t.LastSkipped() }
 
 // GapOf returns the range of skipped ledger entry numbers that contains the given number. found is false if the number

@@ -10,7 +10,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state/tree"
 )
 
-// Usage has how much of each shared resource each group uses. It is derived from the records: see usage_costs.go.
+// Usage tracks how much of each shared resource each group uses. It is derived from the records: see usage_costs.go.
 type Usage struct {
 	// amounts is keyed by resource and group. The key of a resource alone has its total.
 	amounts tree.Counts
@@ -44,7 +44,7 @@ func (a *Usage) Ranked(r model.Resource) iter.Seq2[string, int] {
 	}
 }
 
-// Largest returns the first of Ranked. The amount is 0 if there is none.
+// Largest returns the group that uses the most of a resource, and its amount. The amount is 0 if no group uses it.
 func (a *Usage) Largest(r model.Resource) (group string, amount int) {
 	for group, amount := range a.Ranked(r) {
 		return group, amount
@@ -66,7 +66,7 @@ func (a *Usage) add(to model.UsageKey, more int) {
 	a.ranks.Insert(Name(resource, descending(uint64(after)), to.Group))
 }
 
-// replace books the difference between two versions of a record. Either may be nil.
+// replace updates the usage by the difference between two versions of a record. Either may be nil.
 func (a *Usage) replace(old, written any) {
 	b := costs(make([]costItem, 0, 4)).plusRecord(old)
 	for i := range b {
@@ -79,7 +79,7 @@ func (a *Usage) replace(old, written any) {
 	}
 }
 
-// bill has at most one item for each key.
+// costs lists what a record adds to the usage, with at most one item for each group and resource.
 type costs []costItem
 
 type costItem struct {

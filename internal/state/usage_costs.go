@@ -5,20 +5,21 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model/ranges"
 )
 
-// These estimate the bytes of memory, with indexes. They rank the groups, and the process itself measures the total.
+// These constants estimate the memory that a record and its index keys use. They serve to compare groups, while the
+// total comes from the Go runtime.
 const (
 	plainBytes = 1 << 10
 	peerBytes  = 3 << 10
-	// connectionBytes is for a live placed worker, which holds connections.
+	// connectionBytes is the memory for the open connections of a healthy placed worker.
 	connectionBytes = 48 << 10
-	// nameBytes is for a subscription or a label in a record's list.
+	// nameBytes is the memory for one subscription or label in a record's list.
 	nameBytes   = 256
 	orphanBytes = 640
-	// SubscriptionBytes is for one that is declared, placed, and in its worker's list.
+	// SubscriptionBytes is the total memory for a subscription that is declared and runs on a placed worker.
 	SubscriptionBytes = nameBytes + plainBytes + nameBytes
 )
 
-// with adds what a record costs its group.
+// plusRecord adds the resources that a record uses in its group.
 func (b costs) plusRecord(record any) costs {
 	const memory = model.ResourceMemory
 	switch r := record.(type) {

@@ -6,7 +6,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state/table"
 )
 
-// History is a table whose names are in the order of time. One of its records can belong to several groups.
+// History is a view of a table whose keys sort by time, such as events or runs. One record can have data of several
+// groups.
 type History struct {
 	rows        *table.Rows
 	byGroup     table.Index
@@ -35,7 +36,7 @@ func (h History) OldestOf(group string) (name string) {
 	return name
 }
 
-// NewerThan counts the records that were added after one.
+// NewerThan counts the records that were added after the named one.
 func (h History) NewerThan(name string) int {
 	position := sort.Search(h.Len(), func(i int) bool { return h.nameAt(i) >= name })
 	if h.newestFirst {
@@ -49,7 +50,7 @@ func (h History) nameAt(position int) string {
 	return name
 }
 
-// Cut is a part of a History that must go: what one group has in a record, or the whole record.
+// Trim selects history to delete: either one group's part of a record, or the whole record.
 type Trim struct {
 	Record, Group string
 	Whole         bool

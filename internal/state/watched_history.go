@@ -12,11 +12,12 @@ type EntryRunSets struct {
 	Sets []RunSet `json:"sets"`
 }
 
-// Repetitive implements table.Repetitive.
+// Repetitive marks the record for compression at any size.
 func (*EntryRunSets) Repetitive() {}
 
-// WatchedRuns is the history of watched runs, keyed by ledger entry number. A subscription's history is its newest
-// RunsKept records. An older record may be left for another subscription's sake, while newer ones are gone.
+// WatchedRuns is the history of watched workers' runs, keyed by ledger entry number. Only a subscription's newest
+// RunsKept records count as its history, because an older record may survive for another subscription while newer ones
+// were deleted.
 type WatchedRuns struct {
 	Table[*EntryRunSets]
 
@@ -40,7 +41,7 @@ func newWatchedRuns() WatchedRuns {
 	return t
 }
 
-// History returns the records by age and group.
+// History returns a view of the table by age and group, which is used to delete the oldest runs.
 func (t *WatchedRuns) History() History { return History{rows: &t.Rows, byGroup: t.byGroup} }
 
 // recordsOf yields the names of the records with a run of a subscription, the newest first.
@@ -48,7 +49,8 @@ func (t *WatchedRuns) recordsOf(group, sub string) iter.Seq[string] {
 	return t.Span(t.bySubscription, group, sub).Descending("\xff")
 }
 
-// newestSuperseded returns the name of a subscription's newest record that has RunsKept newer ones, or "".
+// newestSuperseded returns the key of a subscription's newest record that is beyond the RunsKept most recent ones, or
+// "".
 func (t *WatchedRuns) newestSuperseded(group, sub string) string {
 	newer := 0
 	for name := range t.recordsOf(group, sub) {
@@ -69,7 +71,7 @@ func (t *WatchedRuns) Superseded(name string) bool {
 	})
 }
 
-// Newest yields the sets of a group, each with the name of its record, the newest first.
+// Newest yields a group's ended run sets, the newest first, each with the key of its record.
 func (t *WatchedRuns) Newest(group string) iter.Seq2[string, *RunSet] {
 	return func(yield func(string, *RunSet) bool) {
 		for name := range t.Span(t.byGroup, group).Descending("\xff") {
@@ -83,7 +85,8 @@ func (t *WatchedRuns) Newest(group string) iter.Seq2[string, *RunSet] {
 	}
 }
 
-// WatchedSetsOf returns up to RunsKept open sets with a subscription, and then as many ended ones, the newest first.
+// WatchedSetsOf returns the run sets that include a subscription: up to RunsKept that are still running, and then up to
+// RunsKept ended ones, the newest first.
 func (s *State) WatchedSetsOf(group, sub string) (sets []RunSet) {
 	add := func(set RunSet) {
 		if _, found := slices.BinarySearch(set.Subscriptions, sub); found && set.Group == group {

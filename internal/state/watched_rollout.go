@@ -16,8 +16,8 @@ type WatchedVersions struct {
 	Versions []string `json:"versions"`
 }
 
-// WatchedTables has the history of workers that choose their own work. Released leaders would misread it in the tables
-// of placed work.
+// WatchedTables has the history of watched workers. These tables are separate from those of placed work, because older
+// releases would misread the records there.
 type WatchedTables struct {
 	WatchedRuns     WatchedRuns
 	WatchedRollouts Rollouts
@@ -46,18 +46,19 @@ func (p *Peer) watchedVersionKeys(keys *table.Keys) {
 	}
 }
 
-// WatchedVersions yields the versions of a group's workers that choose their own work, and may still do it.
+// WatchedVersions yields the versions of a group's watched workers that may still be working.
 func (t *Peers) WatchedVersions(group string) iter.Seq[string] {
 	return t.Span(t.byVersion, group).Parts()
 }
 
-// CountWatched counts those workers: in the whole group, or with a further part, on one version.
+// CountWatched counts a group's watched workers that may still be working. A second argument restricts the count to one
+// version.
 func (t *Peers) CountWatched(groupAndVersion ...string) int {
 	return t.Span(t.byVersion, groupAndVersion...).Count()
 }
 
-// OldestWatched returns the first n of a version's workers, with work or without, whose WorksSince is not before a
-// time.
+// OldestWatched returns the n watched workers of a version that have worked longest, among those that began at or after
+// since. withWork selects either the workers with subscriptions or those without.
 func (t *Peers) OldestWatched(group, version string, withWork bool, since time.Time, n int) (oldest []*Peer) {
 	for key := range t.Span(t.byVersion, group, version, flags(withWork)).From(timeKey(since)) {
 		if len(oldest) == n {
@@ -69,30 +70,31 @@ func (t *Peers) OldestWatched(group, version string, withWork bool, since time.T
 	return oldest
 }
 
-// RunsOn counts the subscriptions that a version's healthy workers and jobs have chosen.
+// CountRunsOn counts the subscriptions that the healthy watched workers of a version run.
 func (t *Peers) CountRunsOn(group, version string) int {
 	return t.Counter(t.conditionCounts, group, openRuns, version)
 }
 
-// RunChange is what one write of a peer's record has done to its watched runs.
+// RunChange describes the runs that one change of a watched worker's record has started or ended.
 type RunChange struct {
 	Group string
 	// Started counts the runs that began, on Version.
 	Started int
 	Version string
-	// Returned is true if they are those of a stale process that is back.
+	// Returned is true if the started runs belong to a stale process that has come back.
 	Returned bool
-	// DrainedAt is the earliest drain of another version whose work they take over, or zero.
+	// DrainedAt is the earliest drain of a worker of another version whose subscriptions the started runs take over, or
+	// zero.
 	DrainedAt time.Time
-	// Ended is nil if no run has.
+	// Ended has the runs that ended, or is nil if there are none.
 	Ended *RunSet
 	At    time.Time
 }
 
-// EnqueueWatchedGroup has the rules look at a group's watched rollout.
+// EnqueueWatchedGroup queues a group, so that the rules evaluate its watched rollout again.
 func (d *Draft) EnqueueWatchedGroup(group string) { d.EnqueueRunChange(&RunChange{Group: group}) }
 
-// EnqueueRunChange is EnqueueWatchedGroup with a change to count.
+// EnqueueRunChange is like EnqueueWatchedGroup, and also passes on the runs that have started or ended.
 func (d *Draft) EnqueueRunChange(c *RunChange) {
 	if d.runChanges == nil {
 		d.runChanges = map[string][]RunChange{}
@@ -106,7 +108,7 @@ func (d *Draft) EnqueueRunChange(c *RunChange) {
 // DirtyWatchedGroups pops and yields the groups whose watched rollout may have changed.
 func (d *Draft) DirtyWatchedGroups() iter.Seq[string] { return popAll(&d.dirtyWatched) }
 
-// TakeRunChanges empties a group's queue of changes.
+// TakeRunChanges removes and returns a group's queued changes.
 func (d *Draft) TakeRunChanges(group string) []RunChange {
 	changes := d.runChanges[group]
 	delete(d.runChanges, group)
@@ -122,7 +124,7 @@ func (d *Draft) enqueueWatchedGroups() {
 	}
 }
 
-// NoteWatchedVersions stores the versions that a group runs, and returns those that it ran before. Workers without the
+// SwapWatchedVersions stores the versions that a group runs, and returns those that it ran before. Workers without the
 // label have the version "".
 func (d *Draft) SwapWatchedVersions(group string, versions []string) (before []string) {
 	if old := d.WatchedVersions.Get(group); old != nil {
@@ -138,7 +140,8 @@ func (d *Draft) SwapWatchedVersions(group string, versions []string) (before []s
 	return before
 }
 
-// PutWatchedRollout writes a rollout's record. An ended rollout is no longer the current one, and the reverse.
+// PutWatchedRollout writes a rollout's record. Current and ended rollouts have different keys, so it also deletes the
+// record under the other key.
 func (d *Draft) PutWatchedRollout(r *Rollout) {
 	d.trackBeginOrEnd(&d.WatchedRollouts, r)
 	other := Name(r.Group, descending(r.Number))

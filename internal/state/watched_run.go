@@ -8,8 +8,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model"
 )
 
-// A watched run is one process's time with one subscription that it has chosen itself. The table of its ends is in
-// rules/peers/runs.go.
+// A watched run is the period in which one watched worker's process runs one subscription. rules/peers/runs.go lists
+// the ways in which it can end.
 
 // RunStarts says when the runs of one process began.
 type RunStarts struct {
@@ -23,7 +23,7 @@ func (s RunStarts) at(i int) time.Time {
 	return s.First.Add(time.Duration(s.Later[i]) * time.Millisecond)
 }
 
-// StartsOf encodes the starts of the runs of some sorted subscriptions.
+// StartsOf builds the RunStarts for a sorted list of subscriptions.
 func StartsOf(subs []string, began func(sub string) time.Time) (s RunStarts) {
 	for _, sub := range subs {
 		s.First = model.Earlier(cmp.Or(s.First, began(sub)), began(sub))
@@ -39,7 +39,8 @@ func StartsOf(subs []string, began func(sub string) time.Time) (s RunStarts) {
 	return s
 }
 
-// RunSet has runs of one process. Either all of them are open, or they have ended together.
+// RunSet has several runs of one watched worker's process. Either all of them are still running, or they ended at the
+// same time.
 type RunSet struct {
 	model.Process
 
@@ -54,7 +55,7 @@ type RunSet struct {
 	Replaced bool `json:"replaced,omitempty"`
 	// Announced is true if the process has reported its own crash, with the intent health_failure.
 	Announced bool `json:"announced,omitempty"`
-	// Tokens has the fencing tokens that claims have given, keyed like Starts.Later.
+	// Tokens has the fencing tokens of the claimed subscriptions, keyed by their position in Subscriptions.
 	Tokens map[int]uint64 `json:"tokens,omitempty"`
 }
 
@@ -92,7 +93,7 @@ func (s *RunSet) Run(i int) Run {
 	return run
 }
 
-// MayHaveRuns is true while a worker that chooses its own work has not finished, stopped or timed out.
+// MayHaveRuns reports whether the peer is a watched worker that has not finished, stopped or timed out.
 func (p *Peer) MayHaveRuns() bool {
 	return p.IsWatched() && !p.TimedOut() &&
 		(p.Status == model.StatusHealthy || p.Leaving() && p.Drain.FinishedAt.IsZero() && p.Drain.StoppedAt.IsZero())
@@ -103,7 +104,7 @@ func (p *Peer) TimedOut() bool {
 	return p.Status == model.StatusStale || p.Drain != nil && p.Drain.AfterTimeout
 }
 
-// OpenRuns returns the watched runs of a peer, which may be nil.
+// OpenRuns returns the current runs of a watched worker. The receiver may be nil.
 func (p *Peer) OpenRuns() RunSet {
 	if !p.MayHaveRuns() {
 		return RunSet{}
@@ -117,6 +118,7 @@ func (p *Peer) OpenRuns() RunSet {
 	}
 	starts := p.RunStarts
 	if started := model.Later(p.FirstSeen, p.StartedAt); starts.First.Before(p.FirstSeen) ||
+		// An older release wrote the record, and did not update RunStarts.
 		len(p.Earlier) > 0 && starts.First.Before(p.StartedAt) {
 		starts = RunStarts{First: started.UTC()}
 	}

@@ -20,19 +20,19 @@ const (
 	magic    = "\x00sealed1"
 	idLength = 8
 	keyBytes = 32
-	// None is the id of no encryption, and its line in the file.
+	// None is the key id that means no encryption. It is also how the key file spells that.
 	None = "none"
 
 	howToMake = "make one with `openssl rand -base64 32`"
 )
 
-// ErrKey says that a value needs a key that this replica lacks.
+// ErrKey means that a value is encrypted with a key that this replica does not have.
 var ErrKey = errors.New("--secret-key-file must have that key")
 
-// Keys are one version of the file. The zero value has no key.
+// Keys holds the keys from one version of the key file. The zero value has no keys.
 type Keys struct{ all []key }
 
-// key has no aead if its id is None.
+// key is one encryption key. Its aead is nil if its id is None.
 type key struct {
 	id   string
 	aead cipher.AEAD
@@ -40,6 +40,7 @@ type key struct {
 
 // Parse reads a file's content. It skips empty lines and comments, and accepts a byte order mark.
 func Parse(content []byte) (Keys, error) {
+	// Undecodable bytes are rejected below as an invalid key.
 	text, _, _ := transform.Bytes(unicode.BOMOverride(transform.Nop), content)
 	var k Keys
 	for i, line := range strings.Split(string(text), "\n") {
@@ -84,7 +85,7 @@ func parseKey(line string) (key, error) {
 	return key{hex.EncodeToString(sum[:])[:idLength], aead}, err
 }
 
-// ID names the key that encrypts, or is None. An id is no secret.
+// ID returns the id of the key that is used for encryption, or None. Key ids are not secret.
 func (k Keys) ID() string {
 	if k.all == nil {
 		return None
@@ -92,7 +93,7 @@ func (k Keys) ID() string {
 	return k.all[0].id
 }
 
-// IDs are in the order of the file.
+// IDs returns the ids of all keys, in the order of the file.
 func (k Keys) IDs() (ids []string) {
 	for _, one := range k.all {
 		ids = append(ids, one.id)
@@ -100,7 +101,7 @@ func (k Keys) IDs() (ids []string) {
 	return ids
 }
 
-// Seal encrypts the value of a name. If ID is None, it returns the value itself.
+// Seal encrypts a value, and binds it to its record's name. If ID is None, it returns the value unchanged.
 func (k Keys) Seal(name string, value []byte) []byte {
 	if k.ID() == None {
 		return value
@@ -117,7 +118,7 @@ func IDOf(value []byte) string {
 	return string(rest[:idLength])
 }
 
-// Open reverses Seal, with any of the keys.
+// Open decrypts a value that Seal has encrypted with any of the keys.
 func (k Keys) Open(name string, value []byte) ([]byte, error) {
 	id := IDOf(value)
 	if id == None {

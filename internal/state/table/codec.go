@@ -19,7 +19,7 @@ type Codec struct {
 	unpacker *zstd.Decoder
 }
 
-// NewCodec returns a codec. Its callers wait for one another.
+// NewCodec returns a codec. It compresses only one value at a time, so concurrent callers block each other.
 func NewCodec() *Codec {
 	packer, err := zstd.NewWriter(nil, zstd.WithEncoderConcurrency(1), zstd.WithEncoderLevel(zstd.SpeedFastest))
 	if err != nil {
@@ -35,7 +35,7 @@ func NewCodec() *Codec {
 // Marshaler is a record that writes its own JSON, which the codec does not check.
 type Marshaler interface{ MarshalRecord() []byte }
 
-// Repetitive marks a record that is compressed at any size.
+// Repetitive marks a record that compresses so well that it is compressed at any size.
 type Repetitive interface{ Repetitive() }
 
 func marshal(record any) []byte {

@@ -6,7 +6,7 @@ import "slices"
 type Entry struct {
 	// writes maps each stored key that the entry changes to its new value. A nil value deletes the key.
 	writes map[string][]byte
-	// bytes is the size of the writes, and checkedBytes what it was at the checkpoint.
+	// bytes is the size of the writes, and checkedBytes is their size at the last Checkpoint.
 	bytes, checkedBytes int
 	undo                []func()
 }
@@ -37,7 +37,7 @@ func (e *Entry) Bytes() int { return e.bytes }
 // Reserve counts bytes that a later write may need.
 func (e *Entry) Reserve(bytes int) { e.bytes += bytes }
 
-// Checkpoint keeps all changes so far.
+// Checkpoint sets a savepoint, so that Rollback no longer undoes the changes made so far.
 func (e *Entry) Checkpoint() {
 	e.undo = nil
 	e.checkedBytes = e.bytes

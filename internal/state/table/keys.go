@@ -15,7 +15,7 @@ type Keys struct {
 // keyEntry is the key at text[from:to], and what it adds to its counter.
 type keyEntry struct{ from, to, amount int }
 
-// Add lists an index key.
+// Add adds an index key that consists of the given parts.
 func (l *Keys) Add(parts ...string) { l.Count(1, parts...) }
 
 // Count adds n to a counter.
@@ -49,7 +49,7 @@ func (l *Keys) sumOf(key []byte, entries []keyEntry) (sum int, rest []keyEntry) 
 // keyChange has the keys of a record before and after a write.
 type keyChange struct{ before, after Keys }
 
-// listKeys lists the keys of both versions of a record. Either may be nil.
+// listKeys collects the index keys of a record's old and new version. Either may be nil.
 func listKeys(c *keyChange, keys func(any, *Keys), old, r any) {
 	c.before.reset()
 	c.after.reset()

@@ -47,7 +47,8 @@ func ParseStoredKey(stored string) (family, name string, err error) {
 	return family, strings.Join(parts, Sep), nil
 }
 
-// lookupKey is room on the stack for a name that is only looked up. A longer name moves to the heap.
+// lookupKey is a buffer on the stack for building a name that is only looked up. A longer name is allocated on the
+// heap.
 type lookupKey [256]byte
 
 // name joins parts without an allocation. The result must not be stored, and is valid until the next call.

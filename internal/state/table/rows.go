@@ -16,15 +16,16 @@ type Rows struct {
 	rows tree.Records
 	// hashed, if set, has the same records as rows, and finds one faster. Only the writer has it, and not the views.
 	hashed map[string]any
-	// unknown has an *Unknown with the stored fields that the type lacks, by the record's name.
+	// unknown has, by record name, the stored JSON fields that this version's type lacks. The values are of type
+	// *Unknown.
 	unknown tree.Records
 	indexes []index
 	tallies []tally
-	// narrow is the argument of Narrow, or nil.
+	// narrow strips the unchanged parts from two versions of a record, or is nil: see Narrow.
 	narrow func(old, r any) (any, any)
 	// changed is the number of the newest ledger entry that wrote a record.
 	changed uint64
-	// buffer is used again for each write.
+	// buffer is reused for each write, to avoid allocations.
 	buffer *keyChange
 }
 
@@ -81,7 +82,8 @@ func Narrow[R any](t *Rows, narrow func(old, r *R) (*R, *R), indexes []Index, ta
 	}
 }
 
-// Hash makes Get faster for the writer, at the cost of a map. The table must be empty.
+// EnableHashLookup adds a hash map beside the tree, which makes Get faster for the writer but uses more memory. The
+// table must be empty.
 func EnableHashLookup(t *Rows) { t.hashed = map[string]any{} }
 
 // Family returns the first part of the stored keys.
@@ -96,7 +98,7 @@ func Get(t *Rows, name string) any {
 	return row
 }
 
-// LookUp is Get for a name that is a group and one more part. It allocates nothing.
+// LookUp is like Get, for a name that consists of a group and one more part. It allocates nothing.
 func LookUp(t *Rows, group, part string) any {
 	var key lookupKey
 	return Get(t, key.name(group, part))
@@ -139,7 +141,7 @@ func (t *Rows) KeysUnder(index Index, parts ...string) iter.Seq[string] {
 	return t.Span(index, parts...).From("")
 }
 
-// Counted returns the value of one counter. The first argument selects a set of counters, and the others are the
+// Counter returns the value of one counter. The first argument selects a set of counters, and the others are the
 // counter's name.
 func (t *Rows) Counter(tally Tally, of ...string) int {
 	var key lookupKey
@@ -168,7 +170,8 @@ func Set(t *Rows, name string, r any) (replaced any) {
 	return replaced
 }
 
-// Patch is Set for a caller that knows what differs. removed and added are records with only those parts, or nil.
+// Patch is a faster Set for a caller that knows which parts of the record have changed. removed and added are records
+// with only those parts, or nil.
 func Patch[R any](t *Rows, name string, r, removed, added *R) {
 	t.rows.Set(name, r)
 	if t.hashed != nil {
@@ -177,7 +180,7 @@ func Patch[R any](t *Rows, name string, r, removed, added *R) {
 	update(t, name, Boxed(removed), Boxed(added))
 }
 
-// NoteWrite records that the ledger entry with the given number writes a record. r is nil for a deletion.
+// RecordWrite records that the ledger entry with the given number writes a record. r is nil for a deletion.
 func RecordWrite(t *Rows, e *Entry, number uint64, name string, r any) {
 	pruneUnknown(t, e, name, r)
 	t.changed = number

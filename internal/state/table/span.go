@@ -101,7 +101,8 @@ func (s Span) WithPrefix(text string) Span {
 	return s
 }
 
-// Down yields the keys up to the given one, in descending order. The span must be of an index.
+// Descending yields the keys up to the given one, in descending order. It works only for a span of an index, and not
+// for one of counters.
 func (s Span) Descending(from string) iter.Seq[string] {
 	return func(yield func(string) bool) {
 		if s.keys.set == nil {
@@ -114,7 +115,7 @@ func (s Span) Descending(from string) iter.Seq[string] {
 	}
 }
 
-// Last returns the first key that Down yields.
+// Last returns the highest key that is not above the given one.
 func (s Span) Last(from string) (string, bool) {
 	for key := range s.Descending(from) {
 		return key, true
@@ -132,7 +133,7 @@ func (s Span) From(from string) iter.Seq[string] {
 	}
 }
 
-// First returns the first key that From yields.
+// First returns the lowest key that is not below the given one.
 func (s Span) First(from string) (string, bool) {
 	for key := range s.From(from) {
 		return key, true

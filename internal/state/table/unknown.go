@@ -9,15 +9,16 @@ import (
 	jsonv1 "github.com/go-json-experiment/json/v1"
 )
 
-// A newer version may have stored fields that this one does not know. They must survive a rollback. So a table keeps
-// them beside the record, and adds them to each write for as long as the object exists in which they were.
+// A newer version may have stored JSON fields that this version does not know, and they must survive a downgrade. So a
+// table keeps them beside the record, and adds them to each write as long as the JSON object that had them still
+// exists.
 
 // Unknown has the fields of one JSON value that its Go type lacks.
 type Unknown struct {
-	// fields are an object's own, and within are those further down.
+	// fields has the object's own unknown fields, and within has those of its nested values.
 	fields map[string]any
 	within map[string]*Unknown
-	// elements are those in an array.
+	// elements has the unknown fields inside an array's elements.
 	elements []unknownElement
 }
 
@@ -49,7 +50,7 @@ func parse(text []byte) (value any) {
 	return value
 }
 
-// unknownIn returns what stored has and known lacks, or nil.
+// unknownIn returns the fields that are in stored but not in known, or nil if there are none.
 func unknownIn(stored, known any) *Unknown {
 	u := &Unknown{fields: map[string]any{}, within: map[string]*Unknown{}}
 	switch stored := stored.(type) {

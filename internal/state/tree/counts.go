@@ -7,7 +7,8 @@ type Counts struct{ tree any }
 
 type countsTree = btree.Map[string, int]
 
-// Copy returns an independent copy in constant time. It counts as a write.
+// Copy returns an independent copy in constant time. It modifies the original, so it must not run concurrently with
+// other calls.
 //
 //go:noinline
 func (t *Counts) Copy() Counts { return Counts{writable[countsTree](&t.tree).Copy()} }
@@ -46,7 +47,7 @@ func (t *Counts) GetAt(position int) (string, int, bool) {
 //go:noinline
 func (t *Counts) Scan(yield func(string, int) bool) { readable[countsTree](t.tree).Scan(yield) }
 
-// Ascend is Scan from the given key on.
+// Ascend is like Scan, but starts at the given key.
 //
 //go:noinline
 func (t *Counts) Ascend(from string, yield func(string, int) bool) {

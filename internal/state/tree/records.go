@@ -7,7 +7,8 @@ type Records struct{ tree any }
 
 type recordsTree = btree.Map[string, any]
 
-// Copy returns an independent copy in constant time. It counts as a write.
+// Copy returns an independent copy in constant time. It modifies the original, so it must not run concurrently with
+// other calls.
 //
 //go:noinline
 func (t *Records) Copy() Records { return Records{writable[recordsTree](&t.tree).Copy()} }
@@ -46,7 +47,7 @@ func (t *Records) GetAt(position int) (string, any, bool) {
 //go:noinline
 func (t *Records) Scan(yield func(string, any) bool) { readable[recordsTree](t.tree).Scan(yield) }
 
-// Ascend is Scan from the given key on.
+// Ascend is like Scan, but starts at the given key.
 //
 //go:noinline
 func (t *Records) Ascend(from string, yield func(string, any) bool) {

@@ -7,7 +7,8 @@ type Set struct{ tree any }
 
 type setTree = btree.Set[string]
 
-// Copy returns an independent copy in constant time. It counts as a write.
+// Copy returns an independent copy in constant time. It modifies the original, so it must not run concurrently with
+// other calls.
 //
 //go:noinline
 func (t *Set) Copy() Set { return Set{writable[setTree](&t.tree).Copy()} }
