@@ -11,25 +11,26 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model"
 )
 
-// Counter adds to the series of one label value. Values must come from a closed set.
+// Counter adds n to a counter metric, under one label value. The values must come from a fixed set.
 type Counter func(value string, n int)
 
 // Inc adds one.
 func (c Counter) Inc(value string) { c(value, 1) }
 
 type counters struct {
-	// Actions counts changed objects by dashboard action, Refusals requests by one of auth.RefusalReasons.
+	// Actions counts the objects that were changed, by dashboard action. Refusals counts rejected requests, by one of
+	// auth.RefusalReasons.
 	Actions, Refusals Counter
 
 	shutdowns, pauses, claims, acquires, events, attempts, silenced, forwarded, dropped Counter
 
 	heartbeats *prometheus.CounterVec
-	// accepted spares the usual heartbeat a slower lookup.
+	// accepted caches the series of accepted heartbeats, which saves a label lookup on the hot path.
 	accepted map[model.Transport]prometheus.Counter
 }
 
 func (m *Metrics) instrumentCounters(meter metric.Meter, o *Options) (faults error) {
-	// Presets show as 0. An alert on an increase misses the first count of a series that did not exist.
+	// The preset label values start at 0, because an alert on an increase would miss the first count of a new series.
 	counter := func(name, help, label string, presets ...string) Counter {
 		c, err := meter.Int64Counter(name, metric.WithDescription(help))
 		faults = errors.Join(faults, err)

@@ -60,7 +60,7 @@ func (m *Metrics) Attempt(outcome string, took time.Duration) {
 // FirstAttempt implements webhook.Metrics.
 func (m *Metrics) FirstAttempt(delay time.Duration) { m.firstAttempts.Observe(delay.Seconds()) }
 
-// RequestTook records one answered request. Route is the pattern that matched, never the path of the request.
+// ObserveRequest records the duration of one request. route is the pattern that matched, never the request's path.
 func (m *Metrics) ObserveRequest(route, method string, status int, d time.Duration) {
 	if !slices.Contains([]string{"POST", "GET", "HEAD", "PUT", "PATCH", "DELETE", "OPTIONS"}, method) {
 		method = "other" // otherwise clients could create any number of series

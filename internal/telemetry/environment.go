@@ -18,7 +18,7 @@ const (
 	logsSignal    signal = "logs"
 )
 
-// variable puts the signal's name in place of the asterisk.
+// variable returns the name of an environment variable, with the signal's name in place of the pattern's asterisk.
 func (s signal) variable(pattern string) string {
 	return strings.Replace(pattern, "*", strings.ToUpper(string(s)), 1)
 }
@@ -29,7 +29,8 @@ const (
 	overGRPC     = "grpc"
 )
 
-// destination is where a signal goes. The exporters read the endpoint, and all other settings, themselves.
+// destination says where traces, metrics or logs are exported to. The exporters read the endpoint and all other
+// settings from the environment themselves.
 type destination struct {
 	signal             signal
 	endpoint, protocol string
@@ -49,7 +50,8 @@ type environment struct {
 	warned sync.Map
 }
 
-// ignore warns of a variable once, although all three signals may read it.
+// ignore logs that an environment variable is ignored. It logs each variable once, although all three signals may read
+// it.
 func (e *environment) ignore(variable, reason string) {
 	_, again := e.warned.LoadOrStore(variable, true)
 	if !again {
@@ -62,7 +64,7 @@ func (e *environment) values(variable string) []string {
 	return strings.FieldsFunc(strings.ToLower(e.get(variable)), func(r rune) bool { return r == ',' || r <= ' ' })
 }
 
-// destinations returns one for each signal that is on.
+// destinations returns the destination of each signal that is enabled.
 func (e *environment) destinations() (all []destination) {
 	if slices.Contains(e.values("OTEL_SDK_DISABLED"), "true") {
 		return nil
@@ -98,14 +100,15 @@ func (e *environment) protocol(s signal) string {
 	return overProtobuf
 }
 
-// support lists the values that a variable may have.
+// support lists the values of an environment variable that coordsvc supports.
 type support struct {
 	values []string
-	// otherwise says what coordsvc does instead of following another value.
+	// otherwise describes what coordsvc does if the variable has another value.
 	otherwise string
 }
 
-// partlySupported has the variables of the specification that neither the SDK nor this package follows in full.
+// partlySupported returns the variables of the OpenTelemetry specification that neither the SDK nor this package fully
+// supports.
 func partlySupported() map[string]support {
 	const (
 		onlyOTLP   = "coordsvc exports only by OTLP"

@@ -16,7 +16,8 @@ import (
 	sdktrace "go.opentelemetry.io/otel/sdk/trace"
 )
 
-// With the option WithProxy, an HTTP exporter has connections of its own, which its successor does not inherit.
+// newSpanExporter returns an OTLP exporter for traces. WithProxy gives each HTTP exporter its own connections, so that
+// a replacement does not inherit a dead one.
 
 func newSpanExporter(ctx context.Context, protocol string) (sdktrace.SpanExporter, error) {
 	if protocol == overGRPC {

@@ -33,9 +33,9 @@ type State struct {
 	LongPolls int
 	// Streams counts clients that hold an event stream open.
 	Streams int
-	// HeldHeartbeats counts those that wait for news.
+	// HeldHeartbeats counts the long-polling heartbeats that are waiting.
 	HeldHeartbeats int
-	// Lags are those of up to MaxLags declared subscriptions.
+	// Lags has the lag of up to MaxLags declared subscriptions.
 	Lags    []query.Lag
 	Usages  []query.Usage
 	Limited query.LimitCounts
@@ -95,7 +95,7 @@ func (f *groupFolder) fold(groups []query.GroupSummary) []query.GroupSummary {
 	return folded
 }
 
-// admit drops the groups that are gone and fills the free places in the order of names.
+// admit forgets the groups that are gone, and gives the free series to new groups in alphabetical order.
 func (f *groupFolder) admit(groups []query.GroupSummary) {
 	still := make(map[string]bool, MaxGroups)
 	var waiting []string
@@ -117,10 +117,10 @@ func (f *groupFolder) admit(groups []query.GroupSummary) {
 	f.admitted = still
 }
 
-// series shows a number under labels.
+// observeFunc records one value of a gauge with the given labels.
 type observeFunc func(n int64, labels ...attribute.KeyValue)
 
-// reading is a metric that is read from the state.
+// stateGauge is a gauge whose values are computed from a State.
 type stateGauge struct {
 	name, description string
 	read              func(s *State, show observeFunc)
@@ -294,7 +294,7 @@ func showHealth(s *State, show observeFunc) {
 	}
 }
 
-// withAlarm counts what has an alarm in a group.
+// withAlarm returns a function that counts a group's alarms of the given event type.
 func withAlarm(raisedBy model.EventType) func(*query.GroupSummary) int {
 	return func(g *query.GroupSummary) int {
 		for _, t := range g.Health.Problems {
@@ -319,9 +319,9 @@ type gauges struct {
 	folder groupFolder
 }
 
-// instrument has the state read once for all metrics that come from it.
+// instrument registers the gauges, with one callback that reads the state once for all of them.
 func (g *gauges) instrument(meter metric.Meter) error {
-	// What became of messages is counted by the bus.
+	// The bus counts its own messages, so this counter is read from the state too.
 	messages, err := meter.Int64ObservableCounter("coordsvc_bus_messages_total",
 		metric.WithDescription("Messages on the bus, by result."))
 	faults := []error{err}

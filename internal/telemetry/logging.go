@@ -50,7 +50,7 @@ func (h traceHandler) WithGroup(name string) slog.Handler {
 	return traceHandler{h.Handler.WithGroup(name)}
 }
 
-// levelOf passes a record on only if another handler takes its level, which can change while the process runs.
+// sharedLevelHandler is a handler that uses the level of another handler, which can change while the process runs.
 type sharedLevelHandler struct {
 	slog.Handler
 

@@ -46,7 +46,7 @@ type Metrics struct {
 	gauges gauges
 }
 
-// NewMetrics makes the instruments and the registry they are shown from.
+// NewMetrics creates the instruments, and the Prometheus registry that exposes them.
 func NewMetrics(o Options) (*Metrics, error) {
 	if o.Logger == nil {
 		o.Logger = slog.New(slog.DiscardHandler)
@@ -115,7 +115,7 @@ func (l promLog) Println(v ...any) {
 	l.logger.Error("metrics cannot be shown", "error", fmt.Sprint(v...))
 }
 
-// Close ends the metrics.
+// Close shuts the meter provider down.
 func (m *Metrics) Close(ctx context.Context) error {
 	if err := m.provider.Shutdown(ctx); err != nil {
 		return fmt.Errorf("shut metrics down: %w", err)

@@ -9,8 +9,8 @@ import (
 
 type exporter interface{ Shutdown(context.Context) error }
 
-// renewing replaces its exporter after each failure. OTLP's exporters use HTTP/2, and would keep a connection that has
-// gone silent until the kernel gives up.
+// renewing wraps an exporter, and replaces it after each failure. OTLP's exporters use HTTP/2, and would otherwise keep
+// a dead connection until the kernel gives up.
 type renewing[E exporter] struct {
 	to     destination
 	create func(ctx context.Context, protocol string) (E, error)

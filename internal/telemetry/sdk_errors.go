@@ -11,8 +11,8 @@ import (
 
 var errSend = errors.New("send")
 
-// hearSDK routes the errors of OpenTelemetry's SDK to a logger. That logger must not export, or each failure to send a
-// log would cause the next one.
+// logSDKErrors routes the errors of OpenTelemetry's SDK to a logger. That logger must not export, or each failure to
+// send a log would cause the next one.
 func (e *environment) logSDKErrors() {
 	otel.SetLogger(funcr.New(func(_, text string) { e.reportSDK(text) }, funcr.Options{}))
 	otel.SetErrorHandler(otel.ErrorHandlerFunc(func(err error) {

@@ -6,7 +6,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// showTally labels each condition with its name in the API's tally.
+// showTally records each group's number of subscriptions by condition, with the API's names as labels.
 func showTally(s *State, show observeFunc) {
 	names := map[state.Row]string{
 		state.RowRunning: "running", state.RowHandingOver: "handing_over", state.RowWithoutWorker: "without_worker",

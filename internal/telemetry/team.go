@@ -9,8 +9,8 @@ import (
 	dto "github.com/prometheus/client_model/go"
 )
 
-// TeamHandler serves one scrape of a team's state. A filter over the service's series would lose the groups that are
-// summed there.
+// TeamHandler serves /metrics from the state of one team's groups. Filtering the service's own series would lose the
+// groups that are summed up as "other".
 func (m *Metrics) TeamHandler(s State) http.Handler {
 	return m.handlerFor(prometheus.GathererFunc(func() ([]*dto.MetricFamily, error) {
 		registry := prometheus.NewRegistry()
@@ -29,7 +29,8 @@ func (m *Metrics) TeamHandler(s State) http.Handler {
 	}))
 }
 
-// isForTeams includes coordsvc_leader, because a standby has no series of groups.
+// isForTeams reports whether a team may see a metric. That includes coordsvc_leader, which explains why a standby has
+// no series for groups.
 func isForTeams(f *dto.MetricFamily) bool {
 	isGroup := func(l *dto.LabelPair) bool { return l.GetName() == "group" }
 	return f.GetName() == "coordsvc_leader" || slices.ContainsFunc(f.GetMetric()[0].GetLabel(), isGroup)
