@@ -1,4 +1,4 @@
-// Package compose checks docker-compose.yml and the Dockerfile, as far as that goes without a container engine: by the
-// schema, by BuildKit's parser and linter, and by running the image's build steps by hand. It has tests only, and is a
-// module of its own so that what they need is not the product's.
+// Package compose tests docker-compose.yml and the Dockerfile without a container engine: against the Compose schema,
+// with BuildKit's parser and linter, and by running the image's build steps directly. It has only tests, and is a
+// separate module so that their dependencies stay out of the product.
 package compose

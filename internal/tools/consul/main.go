@@ -1,4 +1,4 @@
-// Command consul is Consul's agent for the tests: what a node runs, without the commands that talk to one.
+// Command consul is a minimal build of Consul's agent for the tests, without the client commands.
 package main
 
 import (

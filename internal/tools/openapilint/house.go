@@ -15,8 +15,8 @@ var (
 	segment = regexp.MustCompile(`^([a-z0-9-]+(\.[a-z]+)?|\{[a-z][a-z0-9_]*\})?$`)
 )
 
-// house checks the rules of this project: names in snake_case, problems as the only errors, examples
-// on every JSON body, a description for every parameter and every name of a property, limits on what a client sends.
+// house checks this project's conventions: names in snake_case, problems as the only errors, examples on every JSON
+// body, a description for every parameter and every name of a property, limits on what a client sends.
 func house(doc *openapi3.T) []string {
 	h := &checker{seen: map[*openapi3.Schema]bool{}, described: map[string]bool{}, bare: map[string][]string{}}
 	for path, item := range doc.Paths.Map() {
@@ -46,7 +46,7 @@ func house(doc *openapi3.T) []string {
 type checker struct {
 	findings []string
 	seen     map[*openapi3.Schema]bool
-	// One name means one thing everywhere: a property's description may stand at any schema that has it.
+	// A property name has one meaning throughout the API, so it needs a description in only one of its schemas.
 	described map[string]bool
 	bare      map[string][]string
 }
@@ -115,7 +115,7 @@ func (h *checker) response(where, status string, r *openapi3.Response) {
 	}
 }
 
-// media wants an example on every JSON body: the document is what people copy from.
+// media requires an example on every JSON body, because people copy from the document.
 func (h *checker) media(where, kind string, m *openapi3.MediaType) {
 	if !strings.HasSuffix(kind, "json") {
 		return
@@ -159,7 +159,7 @@ func (h *checker) schema(where string, ref *openapi3.SchemaRef) {
 	}
 }
 
-// bounded wants a limit on every string, array and map that a client can send.
+// bounded requires a size limit on every string, array and map that a client can send.
 func (h *checker) bounded(where string, s *openapi3.Schema, path []*openapi3.Schema) {
 	if s == nil || slices.Contains(path, s) {
 		return

@@ -1,9 +1,9 @@
 // Command openapilint checks openapi.yaml three ways and prints every finding with its place:
 //
-//   - kin-openapi: the document is valid OpenAPI 3.0, every example fits its schema (the server's tests
-//     validate responses with the same library);
+//   - kin-openapi: the document is valid OpenAPI 3.0, every example fits its schema (the server's tests validate
+//     responses with the same library);
 //   - the Speakeasy linter: semantic and style rules, all of them but those listed in notOurs;
-//   - rules of this house that no linter knows (house.go).
+//   - this project's own conventions (house.go).
 //
 // It exits 1 when there is a finding.
 package main
@@ -43,7 +43,7 @@ func main() {
 	}
 }
 
-// check returns the findings of all three, or an error when the file cannot be judged at all.
+// check returns the findings of all three checks, or an error if the file cannot be parsed.
 func check(ctx context.Context, path string) ([]string, error) {
 	raw, err := os.ReadFile(path) //nolint:gosec // the file to judge is the argument
 	if err != nil {
@@ -73,7 +73,7 @@ func check(ctx context.Context, path string) ([]string, error) {
 	return append(findings, styled...), nil
 }
 
-// notOurs are the rules that do not fit this interface, each with the reason.
+// notOurs returns the linter's rules that do not suit this API, each with the reason.
 func notOurs() map[string]string {
 	return map[string]string{
 		"oas3-example-missing":                    "examples are required of bodies (house rule), not of every schema beneath them",

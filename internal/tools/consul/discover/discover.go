@@ -1,6 +1,5 @@
-// Package discover stands in for the library by which Consul finds its servers in clouds. The servers of tests
-// are given to one another by address; without the software development kits of nine clouds, Consul is built
-// in half the time.
+// Package discover is a stub of the library with which Consul finds its servers in clouds. The tests give Consul its
+// servers' addresses, and without the cloud SDKs it builds in half the time.
 package discover
 
 import (
@@ -8,34 +7,34 @@ import (
 	"log"
 )
 
-// Provider finds servers in one cloud.
+// Provider is the interface of a cloud provider.
 type Provider interface {
 	Addrs(args map[string]string, l *log.Logger) ([]string, error)
 	Help() string
 }
 
-// Providers has none.
+// Providers is always empty.
 var Providers map[string]Provider
 
-// Discover finds nothing.
+// Discover is a stub that finds no servers.
 type Discover struct{}
 
-// Option changes nothing.
+// Option is accepted and ignored.
 type Option func(*Discover) error
 
-// New makes one whatever the options.
+// New returns a stub, and ignores the options.
 func New(...Option) (*Discover, error) { return &Discover{}, nil }
 
-// WithUserAgent is there for Consul to call.
+// WithUserAgent is a stub that Consul needs to compile.
 func WithUserAgent(string) Option { return nil }
 
-// WithProviders is there for Consul to call.
+// WithProviders is a stub that Consul needs to compile.
 func WithProviders(map[string]Provider) Option { return nil }
 
-// Addrs refuses.
+// Addrs always returns an error.
 func (*Discover) Addrs(string, *log.Logger) ([]string, error) {
 	return nil, errors.New("this Consul was built without the discovery of servers in clouds")
 }
 
-// Names has none.
+// Names returns no providers.
 func (*Discover) Names() []string { return nil }

@@ -53,7 +53,7 @@ func (p *pod) rewrite(text string, paths map[string]string) string {
 		return "://" + p.nodes.address(strings.TrimPrefix(host, "://"))
 	})
 	start := strings.Index(text, "=/") + 1 // after a flag's name, or 0
-	// Of two paths within each other, the inner one comes first.
+	// If one mount path contains another, try the inner one first.
 	for _, path := range slices.Backward(slices.Sorted(maps.Keys(paths))) {
 		if strings.HasPrefix(text[start:]+"/", path+"/") {
 			return text[:start] + paths[path] + text[start+len(path):]
@@ -62,7 +62,7 @@ func (p *pod) rewrite(text string, paths map[string]string) string {
 	return text
 }
 
-// expand leaves an unknown $(NAME) as it is, like the kubelet.
+// expand replaces each $(NAME) by its variable. Like the kubelet, it leaves an unknown one as it is.
 func expand(text string, variables map[string]string) string {
 	return reference.ReplaceAllStringFunc(text, func(name string) string {
 		if value, known := variables[strings.Trim(name, "$()")]; known {
@@ -106,7 +106,7 @@ func (p *pod) variables(ctx context.Context, c *core.Container, image Image) (ma
 	return all, nil
 }
 
-// field is the downward API.
+// field returns the value of a downward API field, such as metadata.name.
 func (p *pod) field(path string) string {
 	if key, isAnnotation := strings.CutPrefix(path, "metadata.annotations['"); isAnnotation {
 		return p.Annotations[strings.TrimSuffix(key, "']")]

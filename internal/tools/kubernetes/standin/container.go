@@ -16,7 +16,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/intstr"
 )
 
-// runContainer runs it once.
+// runContainer runs a container's process once, and waits for it to exit.
 func (p *pod) runContainer(ctx context.Context, c *core.Container, status *core.ContainerStatus) error {
 	args, env, err := p.command(ctx, c)
 	if err != nil {
@@ -66,7 +66,7 @@ func (p *pod) stopWhenTerminating(running context.Context, c *core.Container, cm
 	}
 }
 
-// probe reports each change of readiness.
+// probe runs a container's probes, and calls report whenever its readiness changes.
 func (p *pod) probe(running context.Context, c *core.Container, report func(ready bool)) {
 	for c.StartupProbe != nil && !p.passes(running, c, c.StartupProbe) {
 		if !pause(running, time.Duration(c.StartupProbe.PeriodSeconds)*time.Second) {
@@ -107,7 +107,7 @@ func (p *pod) passes(ctx context.Context, c *core.Container, probe *core.Probe) 
 	return answer.StatusCode < http.StatusBadRequest
 }
 
-// endpoint is the address of a port, by its name or its number.
+// endpoint returns the address of a container's port, which is given by name or by number.
 func (p *pod) endpoint(c *core.Container, port intstr.IntOrString) string {
 	number := port.IntValue()
 	for _, named := range c.Ports {
@@ -118,7 +118,7 @@ func (p *pod) endpoint(c *core.Container, port intstr.IntOrString) string {
 	return net.JoinHostPort(p.ip, strconv.Itoa(number))
 }
 
-// pause reports whether the whole time has passed.
+// pause sleeps for d, and returns false if ctx ended first.
 func pause(ctx context.Context, d time.Duration) bool {
 	select {
 	case <-ctx.Done():

@@ -17,12 +17,13 @@ import (
 	"k8s.io/cri-streaming/pkg/streaming/portforward"
 )
 
-// ServiceAddress is where this machine reaches a Service's port.
+// ServiceAddress returns the address at which this machine reaches a Service's port.
 func (n *Nodes) ServiceAddress(namespace, name string, port int32) string {
 	return fmt.Sprint(n.address(name+"."+namespace+".svc"), ":", port)
 }
 
-// relay sends each connection to a random ready pod, as kube-proxy does. It outlasts the Service.
+// relay listens for a Service, and forwards each connection to a random ready pod, as kube-proxy does. It keeps running
+// after the Service is deleted.
 func (n *Nodes) relay(ctx context.Context, s *core.Service) {
 	if s.Spec.Selector == nil || s.Spec.ClusterIP == core.ClusterIPNone {
 		return

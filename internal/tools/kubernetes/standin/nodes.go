@@ -18,9 +18,9 @@ import (
 	"k8s.io/client-go/tools/cache"
 )
 
-// Image stands for a container's image.
+// Image describes a simulated container image.
 type Image struct {
-	// Paths has the file or directory of this machine for each path of the image.
+	// Paths maps each path in the image to a file or directory on this machine.
 	Paths      map[string]string
 	Entrypoint []string
 	Env        map[string]string
@@ -41,7 +41,7 @@ type Nodes struct {
 
 	tb  testing.TB
 	dir string
-	// network is the first three bytes of all addresses.
+	// network is the first three bytes of all pod and Service addresses.
 	network string
 	tasks   sync.WaitGroup
 
@@ -113,7 +113,7 @@ func (n *Nodes) register(ctx context.Context, name, zone string, port int32) {
 	require.NoError(n.tb, err)
 }
 
-// address returns the same loopback address for the same key.
+// address allocates a loopback address for a key, or returns the one that it already has.
 func (n *Nodes) address(key string) string {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -154,7 +154,7 @@ func (n *Nodes) find(matches func(*pod) bool) (found []*pod) {
 	return found
 }
 
-// check fails the test, unless it is ending.
+// check fails the test if err is not nil, unless the test is already ending.
 func (n *Nodes) check(ctx context.Context, err error) {
 	if err != nil && ctx.Err() == nil {
 		n.tb.Error(err)

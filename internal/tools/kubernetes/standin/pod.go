@@ -15,7 +15,7 @@ import (
 	"k8s.io/client-go/util/retry"
 )
 
-// pod runs one pod, as it was when it was bound.
+// pod runs one pod, using its spec at the time when it was scheduled.
 type pod struct {
 	*core.Pod
 
@@ -76,7 +76,8 @@ func (p *pod) run(ctx context.Context) {
 	}
 }
 
-// runContainers restarts each until it has succeeded, or for ever with the policy Always.
+// runContainers runs the pod's containers, and restarts each until it has succeeded, or indefinitely with the policy
+// Always.
 func (p *pod) runContainers(ctx context.Context) (succeeded bool) {
 	var running sync.WaitGroup
 	results := make([]bool, len(p.Spec.Containers))
@@ -95,7 +96,7 @@ func (p *pod) runContainers(ctx context.Context) (succeeded bool) {
 	return !slices.Contains(results, false)
 }
 
-// until repeats a step each second until it succeeds, or the pod ends.
+// retryUntilSuccess repeats a step each second until it succeeds, or the pod ends.
 func (p *pod) retryUntilSuccess(ctx context.Context, step func() error) (succeeded bool) {
 	for {
 		err := step()
@@ -113,7 +114,7 @@ func (p *pod) retryUntilSuccess(ctx context.Context, step func() error) (succeed
 	}
 }
 
-// report makes a change, and sends the pod's status.
+// report applies a change to the pod's status, and sends that status to the API server.
 func (p *pod) report(ctx context.Context, change func()) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

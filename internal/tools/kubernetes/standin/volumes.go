@@ -11,7 +11,7 @@ import (
 	meta "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// provision gives a claim a volume. The control plane binds them.
+// provision creates a PersistentVolume for a claim. The control plane then binds the two.
 func (n *Nodes) provision(ctx context.Context, claim *core.PersistentVolumeClaim) {
 	_, err := n.API.CoreV1().PersistentVolumes().Create(ctx, &core.PersistentVolume{
 		ObjectMeta: meta.ObjectMeta{Name: string(claim.UID)},
@@ -24,7 +24,7 @@ func (n *Nodes) provision(ctx context.Context, claim *core.PersistentVolumeClaim
 	n.check(ctx, err)
 }
 
-// volumeDir outlasts the pod for a claim.
+// volumeDir returns the directory of a pod's volume. That of a PersistentVolumeClaim outlives the pod.
 func (p *pod) volumeDir(name string) string {
 	for _, v := range p.Spec.Volumes {
 		if v.Name == name && v.PersistentVolumeClaim != nil {

@@ -1,4 +1,4 @@
-// Package k8s is there for Consul to import.
+// Package k8s is a stub of the Kubernetes provider, which Consul imports.
 package k8s
 
 import (
@@ -6,13 +6,13 @@ import (
 	"log"
 )
 
-// Provider finds nothing.
+// Provider is a stub that finds no servers.
 type Provider struct{}
 
-// Addrs refuses.
+// Addrs always returns an error.
 func (*Provider) Addrs(map[string]string, *log.Logger) ([]string, error) {
 	return nil, errors.New("this Consul was built without the discovery of servers in Kubernetes")
 }
 
-// Help has nothing to say.
+// Help returns an empty help text.
 func (*Provider) Help() string { return "" }
