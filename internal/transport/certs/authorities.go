@@ -11,17 +11,18 @@ import (
 	"sync"
 )
 
-// Authorities are the certificates of a CA file, which may be replaced. A nil one stands for the system's.
+// Authorities holds the certificates of a CA file, and reloads them when the file changes. A nil pointer stands for the
+// system's authorities.
 type Authorities struct {
 	file string
 
 	mu sync.Mutex
-	// seen is the state of the file from which pool was read.
+	// seen is the file's metadata at the time when pool was read.
 	seen os.FileInfo
 	pool *x509.CertPool
 }
 
-// OpenAuthorities returns nil if no file is named.
+// OpenAuthorities reads a CA file. It returns nil if file is empty.
 func OpenAuthorities(file string) (*Authorities, error) {
 	if file == "" {
 		return nil, nil
@@ -65,7 +66,7 @@ func (a *Authorities) Pool() *x509.CertPool {
 	return a.pool
 }
 
-// Trust returns a copy of a configuration that verifies with the present authorities.
+// WithRoots returns a copy of a TLS configuration that verifies servers with the current authorities.
 func (a *Authorities) WithRoots(base *tls.Config) *tls.Config {
 	config := cmp.Or(base.Clone(), &tls.Config{MinVersion: tls.VersionTLS12})
 	config.RootCAs = a.Pool()
@@ -78,7 +79,7 @@ type Transport interface {
 	CloseIdleConnections()
 }
 
-// Transport returns one like base that verifies with the present authorities.
+// Transport returns a transport like base, which verifies servers with the current authorities.
 func (a *Authorities) Transport(base *http.Transport) Transport {
 	if a == nil {
 		return base
@@ -86,8 +87,8 @@ func (a *Authorities) Transport(base *http.Transport) Transport {
 	return &reloadingTransport{roots: a, base: base}
 }
 
-// trusting replaces its transport after a change, because the configuration of one in use must not be changed.
-// Requests under way keep their connections.
+// reloadingTransport replaces its http.Transport when the CA file changes, because a transport's configuration must not
+// be modified while it is in use. Running requests keep their connections.
 type reloadingTransport struct {
 	roots *Authorities
 	base  *http.Transport

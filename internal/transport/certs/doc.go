@@ -1,7 +1,7 @@
 // Package certs loads the TLS certificate, reloads it when its files change, and verifies other replicas.
 //
-// Invariants: a connection is never made with half of a change, nor with files that cannot be used: the last good
-// certificate goes on, and Problem says why.
+// A connection never uses half-written or invalid files. The last valid certificate stays in use instead, and Problem
+// says why.
 //
 // A replica trusts a caller that shows the replica's own certificate, because replicas often share one that names a
 // service and no pod. Any other certificate must come from the given authorities. It must name the called host, or a

@@ -11,10 +11,10 @@ import (
 	"time"
 )
 
-// pollEvery is how often a new connection makes the pair check its files for a change.
+// pollEvery is the minimum time between two checks of the files for a change. A check happens only at a new connection.
 const pollEvery = time.Second
 
-// Pair is a certificate with its key, in two files.
+// Pair is a certificate and its private key, which are reloaded when their files change.
 type Pair struct {
 	certFile, keyFile string
 	logger            *slog.Logger
@@ -36,8 +36,9 @@ func Open(certFile, keyFile string, logger *slog.Logger) (*Pair, error) {
 	return p, nil
 }
 
-// Server is how to serve with the pair. A session resumes only under the certificate with which it began. Otherwise
-// running workers would not see a new one, and a bad one would show only after the next restart.
+// ServerConfig returns the TLS configuration for a server. A session can resume only under the certificate that it
+// began with. Otherwise running workers would never see a new certificate, and a bad one would be noticed only at their
+// next restart.
 func (p *Pair) ServerConfig() *tls.Config {
 	config := &tls.Config{
 		MinVersion:     tls.VersionTLS12,
@@ -75,7 +76,7 @@ func (p *Pair) Problem() (problem string, since time.Time) {
 	return p.problem, p.since
 }
 
-// current is the certificate that the files hold, or held when they could last be used.
+// current returns the certificate from the files, or the last valid one if they are invalid now.
 func (p *Pair) current() *tls.Certificate {
 	p.mu.Lock()
 	defer p.mu.Unlock()

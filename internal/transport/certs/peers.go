@@ -12,16 +12,17 @@ import (
 	"time"
 )
 
-// Dial connects, as http.Transport.DialTLSContext does.
+// Dial opens a TLS connection. It has the signature of http.Transport.DialTLSContext.
 type Dial func(ctx context.Context, network, address string) (net.Conn, error)
 
-// Peers returns a dialer for other replicas. It accepts this replica's own certificate, or one that roots have signed.
-// nil roots are the system's.
+// ReplicaDialer returns a dialer for other replicas. It accepts this replica's own certificate, or one that roots have
+// signed. If roots is nil, the system's authorities are used.
 func (p *Pair) ReplicaDialer(roots *Authorities) Dial {
 	return replicaDialer(func() *x509.Certificate { return p.current().Leaf }, roots)
 }
 
-// DialerForCertificate connects to a server that presents the certificate in a file. It does not need the key.
+// DialerForCertificate returns a dialer that accepts a server with the certificate in the given file. It does not need
+// the private key.
 func DialerForCertificate(certFile string, roots *Authorities) (Dial, error) {
 	text, err := os.ReadFile(certFile)
 	if err != nil {
@@ -38,7 +39,7 @@ func DialerForCertificate(certFile string, roots *Authorities) (Dial, error) {
 	return replicaDialer(func() *x509.Certificate { return own }, roots), nil
 }
 
-// connectTimeout is for the connection and for the handshake, each.
+// connectTimeout applies separately to opening the connection and to the TLS handshake.
 const connectTimeout = time.Second
 
 func replicaDialer(own func() *x509.Certificate, roots *Authorities) Dial {

@@ -11,7 +11,7 @@ import (
 // Access has the user's settings for connecting to one server.
 type Access struct {
 	URL string
-	// NewestURL, if set, returns URL with the present credentials. Each new connection asks for it.
+	// NewestURL, if set, returns the URL with its current credentials. It is called for each new connection.
 	NewestURL func() string
 	TLS       TLSFiles
 }
@@ -25,15 +25,15 @@ func (a Access) WithCredentials(first *URL) *URL {
 	return cmp.Or(newest, first)
 }
 
-// Credentials returns those of Login.
+// Credentials returns the user name and the password that a new connection uses.
 func (a Access) Credentials(first *URL) (user, password string) {
 	login := a.WithCredentials(first).User
 	password, _ = login.Password()
 	return login.Username(), password
 }
 
-// Follow returns a NewestURL that keeps the last good result of read. A URL of other hosts is not good: its password
-// is for another server.
+// ReloadingURL returns a function for NewestURL, which calls read and falls back to the last valid result. It ignores a
+// URL with other hosts, because that password is meant for another server.
 func ReloadingURL(first string, read func() (string, error), log *slog.Logger) func() string {
 	var mu sync.Mutex
 	var ignored string

@@ -9,8 +9,8 @@ import (
 	"time"
 )
 
-// DialAnyAddress is a Dialer that begins with a random one of a name's addresses. A name may stand for several nodes,
-// and one that hangs still accepts connections.
+// DialAnyAddress connects to a random one of a host name's addresses first. A name may stand for several nodes, and a
+// node that hangs still accepts connections, so always using the first could get stuck on it.
 func DialAnyAddress(ctx context.Context, network, address string) (net.Conn, error) {
 	host, _, _ := net.SplitHostPort(address)
 	all, _ := net.DefaultResolver.LookupNetIP(ctx, "ip", host) // if the lookup fails, the dialer reports that
@@ -18,7 +18,7 @@ func DialAnyAddress(ctx context.Context, network, address string) (net.Conn, err
 }
 
 func dialAnyOf(ctx context.Context, network, address string, all []netip.Addr) (net.Conn, error) {
-	// The resolver puts a family first that this machine can reach.
+	// Use only the first address's IP version, because the resolver sorts a reachable one first.
 	otherFamily := func(a netip.Addr) bool { return a.Unmap().Is4() != all[0].Unmap().Is4() }
 	if nodes := slices.DeleteFunc(slices.Clone(all), otherFamily); len(nodes) > 1 {
 		_, port, _ := net.SplitHostPort(address)

@@ -16,7 +16,7 @@ import (
 // TLSFiles are PEM files: the CAs that verify the server, and the client's own certificate. All are optional.
 type TLSFiles struct {
 	CAFile, CertFile, KeyFile string
-	// Unverified accepts any certificate of the server.
+	// Unverified disables the verification of the server's certificate.
 	Unverified bool
 }
 
@@ -43,8 +43,9 @@ const handshakeLimit = 3750 * time.Millisecond
 // Dialer opens one network connection to a server.
 type Dialer = func(ctx context.Context, network, address string) (net.Conn, error)
 
-// Dialer returns a dialer with or without TLS. Without TLS it refuses any file, because the user expects encryption.
-// A node that is dialled by its IP address may have a certificate for one of the given host names instead.
+// Dialer returns a dialer, which uses TLS if encrypt is true. Without TLS, it returns an error if any file is set,
+// because the user then expects encryption. A node that is dialled by its IP address may instead have a certificate for
+// one of the given host names.
 func (f TLSFiles) Dialer(encrypt bool, hosts ...string) (Dialer, error) {
 	if !encrypt && f != (TLSFiles{}) {
 		return nil, errors.New("has a scheme without TLS, although a CA or a certificate is set")
@@ -87,7 +88,8 @@ func dialTLS(ctx context.Context, network, address string, config *tls.Config) (
 	return conn, nil
 }
 
-// acceptAnyOf replaces the usual verification, which takes one name, by the same with several.
+// acceptAnyOf makes config accept a certificate for any of several names. The standard verification accepts only one
+// name.
 func acceptAnyOf(config *tls.Config, names []string) {
 	config.ServerName = names[0]
 	config.InsecureSkipVerify = true

@@ -31,7 +31,7 @@ var (
 	hostForm = regexp.MustCompile(`^(?:[\w.-]+|\[[\w:.%]+\])(?::(\d+))?$`)
 )
 
-// ParseURL reads a URL. Its error quotes nothing of it, because any part could be a misplaced password.
+// ParseURL parses a URL. Its error never quotes the input, because any part of it could be a misplaced password.
 func ParseURL(raw string) (*URL, error) {
 	parts := urlForm.FindStringSubmatch(strings.TrimSpace(raw))
 	if parts == nil {
@@ -52,7 +52,8 @@ func ParseURL(raw string) (*URL, error) {
 	return u, nil
 }
 
-// WithPassword encodes a password into a URL. It changes no URL that is malformed, or has a password already.
+// WithPassword returns a URL with the given password. It returns the URL unchanged if it is malformed, or has a
+// password already.
 func WithPassword(raw, password string) string {
 	u, err := ParseURL(raw)
 	if err != nil || password == "" {
@@ -89,12 +90,12 @@ func isInvalidHost(text string) bool {
 	return err != nil
 }
 
-// String omits the credentials and the parameters.
+// String returns the URL without its credentials and parameters.
 func (u *URL) String() string {
 	return strings.TrimSuffix(u.Scheme+"://"+strings.Join(u.Hosts, ",")+"/"+u.Path, "/")
 }
 
-// Redacted hides only the passwords.
+// Redacted returns the whole URL with its passwords masked.
 func (u *URL) Redacted() string {
 	const hidden = "xxxxx"
 	text := u.String()
@@ -114,7 +115,7 @@ func (u *URL) Redacted() string {
 	return strings.TrimSuffix(text+"?"+query.Encode(), "?")
 }
 
-// Switch reads a parameter that is true or false.
+// BoolParam returns the value of a boolean query parameter, or usual if it is absent.
 func (u *URL) BoolParam(name string, usual bool) (bool, error) {
 	is, err := strconv.ParseBool(cmp.Or(u.Query.Get(name), strconv.FormatBool(usual)))
 	if err != nil {
@@ -123,9 +124,10 @@ func (u *URL) BoolParam(name string, usual bool) (bool, error) {
 	return is, nil
 }
 
-// CheckParameters refuses a parameter that is not known.
+// CheckParameters returns an error if the URL has a query parameter that is not among the known ones.
 func (u *URL) CheckParameters(known ...string) error {
 	for name := range u.Query {
+		// Do not quote the name, which could be the rest of a password with an ampersand.
 		if !slices.Contains(known, name) {
 			return fmt.Errorf("has an unknown parameter; %s:// takes %s", u.Scheme,
 				cmp.Or(strings.Join(known, ", "), "none"))

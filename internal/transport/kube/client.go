@@ -20,7 +20,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/transport/throttle"
 )
 
-// The reasons of the API server's refusals. ErrConflict can also be about another object, such as a ResourceQuota.
+// These errors correspond to the API server's reasons for a failure. ErrConflict can also be about another object, such
+// as a ResourceQuota.
 var (
 	ErrNotFound = errors.New("not found")
 	ErrExists   = errors.New("exists already")
@@ -28,13 +29,14 @@ var (
 )
 
 const (
-	// SilenceLimit ends a connection to a dead server. HTTP/2 would otherwise send every retry on it.
+	// SilenceLimit is how long a connection may be silent before it is pinged and then closed. HTTP/2 would otherwise
+	// send every retry over a dead connection.
 	SilenceLimit = time.Second
-	// maxResponse is above the largest Secret.
+	// maxResponse limits the size of a response. It is larger than the largest possible Secret.
 	maxResponse = 4 << 20
 )
 
-// Client is safe for concurrent use.
+// Client calls a Kubernetes API server. It is safe for concurrent use.
 type Client struct {
 	url string
 	// tokenFile is "" without TLS.
@@ -44,8 +46,9 @@ type Client struct {
 	localIP      atomic.Pointer[net.IP]
 }
 
-// Open does not connect yet. With https://, accountDir has a ServiceAccount's files ca.crt and token. With http://, as
-// through `kubectl proxy`, the client sends no token. All timeouts are multiples of silenceLimit.
+// Open returns a client, without connecting yet. With https://, accountDir has a ServiceAccount's files ca.crt and
+// token. With http://, as through `kubectl proxy`, the client sends no token. All timeouts are multiples of
+// silenceLimit.
 func Open(url, accountDir string, silenceLimit time.Duration) (*Client, error) {
 	c := &Client{url: strings.TrimSuffix(url, "/"), silenceLimit: silenceLimit}
 	base := &http.Transport{

@@ -43,7 +43,7 @@ func (t Transport) RoundTrip(r *http.Request) (*http.Response, error) {
 	return resp, err
 }
 
-// abort skips the farewell of TLS, which can wait for 5 s on a silent connection.
+// abort closes a connection without TLS's closing message, which can block for 5 s on a dead connection.
 func abort(conn net.Conn) {
 	if secured, is := conn.(*tls.Conn); is {
 		conn = secured.NetConn()
@@ -51,7 +51,8 @@ func abort(conn net.Conn) {
 	_ = conn.Close() // HTTP/1.1 has closed it already
 }
 
-// CloseIdleConnections is what http.Client.CloseIdleConnections calls.
+// CloseIdleConnections closes the idle connections of the underlying transport. http.Client.CloseIdleConnections calls
+// it.
 func (t Transport) CloseIdleConnections() {
 	if pool, is := t.next().(interface{ CloseIdleConnections() }); is {
 		pool.CloseIdleConnections()

@@ -12,18 +12,19 @@ import (
 
 const (
 	sentinelPort = "26379"
-	// stragglers is how long count waits for a majority after the first response.
+	// stragglers is how long the vote waits for a majority after a Sentinel has responded.
 	stragglers = 200 * time.Millisecond
 )
 
-// Sentinels asks all Sentinels of a URL. The library follows one, and misses a failover while that is silent.
+// Sentinels queries all Sentinels of a URL. The Redis library uses only one, and misses a failover while that one does
+// not respond.
 type Sentinels struct {
 	master string
-	// clients has them by their addresses.
+	// clients has a client for each Sentinel, by its address.
 	clients map[string]*redis.SentinelClient
 }
 
-// Sentinels returns nil for another mode.
+// Sentinels returns clients for the server's Sentinels, or nil if it does not use Sentinel.
 func (s *Server) Sentinels() *Sentinels {
 	if s.mode != modeSentinel {
 		return nil
@@ -44,7 +45,7 @@ func (s *Server) sentinelCredentials() (user, password string) {
 	return query.Get("sentinel_username"), query.Get("sentinel_password")
 }
 
-// Master returns the address that most of them name.
+// Master returns the master's address according to the majority of the Sentinels.
 func (s *Sentinels) Master(ctx context.Context) (address string, err error) {
 	winner, err := s.poll(ctx)
 	return winner.master, err
@@ -71,7 +72,7 @@ func (s *Sentinels) poll(ctx context.Context) (vote, error) {
 	return countVotes(ctx, answers, len(s.clients))
 }
 
-// count returns a vote for the master that most Sentinels name. After a timeout, the votes so far decide.
+// countVotes returns a vote for the master that most Sentinels name. After a timeout, the votes so far decide.
 func countVotes(ctx context.Context, answers <-chan vote, voters int) (winner vote, err error) {
 	votes := map[string]int{}
 	var late <-chan time.Time

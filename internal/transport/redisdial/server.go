@@ -22,7 +22,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/transport/endpoint"
 )
 
-// The modes of a URL's scheme, after its plus sign.
+// These modes can follow a plus sign in the URL's scheme, as in redis+sentinel.
 const (
 	modeSentinel = "sentinel"
 	modeCluster  = "cluster"
@@ -31,13 +31,13 @@ const (
 // certRequirement is redis-py's parameter. Providers with self-signed certificates tell their users to set it to none.
 const certRequirement = "ssl_cert_reqs"
 
-// WaitForDisk is the store's parameter. The bus ignores it, so that both can share a URL.
+// WaitForDisk is a URL parameter of the Redis store. The bus ignores it, so that both can share a URL.
 const WaitForDisk = "wait_for_disk"
 
 // Server says how to reach Redis.
 type Server struct {
 	URL *endpoint.URL
-	// Dialer may be wrapped before the first Client.
+	// Dialer opens the connections. A caller may wrap it before the first call of Client.
 	Dialer endpoint.Dialer
 
 	options endpoint.Access
@@ -59,7 +59,7 @@ func Parse(a endpoint.Access, log *slog.Logger) (*Server, error) {
 	return s, nil
 }
 
-// silence keeps the client from writing to standard error, in a format of its own.
+// disableLibraryLog stops the Redis library from writing its own log lines to standard error.
 var disableLibraryLog = sync.OnceFunc(logging.Disable) //nolint:gochecknoglobals // so is the client's logger
 
 func (s *Server) parseURL() (err error) {
@@ -103,11 +103,12 @@ func (s *Server) parseURL() (err error) {
 	return s.URL.CheckParameters(certRequirement, WaitForDisk)
 }
 
-// maxIdle is below any usual timeout of Redis or a load balancer. Under TLS the pool cannot see that they have closed
-// an idle connection, and the next message on it would be lost.
+// maxIdle is how long a connection may stay idle. It is below any usual timeout of Redis or a load balancer, because
+// under TLS the pool cannot see that they have closed a connection, and the next message on it would be lost.
 const maxIdle = 3 * time.Second
 
-// clientOptions retry nothing, because a failure must show as an outage.
+// clientOptions returns the options for a client. They disable retries, because a failure must be reported as an
+// outage.
 func (s *Server) clientOptions(connections int) *redis.UniversalOptions {
 	return &redis.UniversalOptions{
 		Addrs: s.URL.Addresses("6379"), Dialer: s.Dialer, DB: s.db, CredentialsProvider: s.credentials,
@@ -125,7 +126,7 @@ func (s *Server) Node(address string, connections int) *redis.Client {
 	return redis.NewClient(o)
 }
 
-// Client returns one for the URL's mode. Behind Sentinels, it follows one that answers now.
+// Client returns a client for the URL's mode. With Sentinel, it uses a Sentinel that is responding now.
 func (s *Server) Client(ctx context.Context, connections int) (redis.UniversalClient, error) {
 	o := s.clientOptions(connections)
 	switch s.mode {
@@ -155,7 +156,7 @@ func (s *Server) credentials() (user, password string) {
 	return login.Username(), password
 }
 
-// Explain adds the likely cause to an error of connecting.
+// Explain adds the likely cause to a connection error.
 func (s *Server) Explain(err error) error {
 	text := err.Error()
 	switch {
@@ -177,8 +178,8 @@ func ExplainMoved(err error) error {
 	return err
 }
 
-// IsBusy reports whether Redis may have refused a further connection. It says so and closes at once, and the client
-// mostly reports only that close. If Redis is down, the next attempt shows that.
+// IsBusy reports whether an error may mean that Redis has reached its limit of clients. Redis then closes the
+// connection at once, and the library usually reports only that. If Redis is down instead, the next attempt shows it.
 func IsBusy(err error) bool {
 	return redis.IsMaxClientsError(err) || errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET) ||
 		errors.Is(err, syscall.EPIPE)

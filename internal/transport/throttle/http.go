@@ -11,10 +11,10 @@ import (
 // maxRefusal limits how much of an error response's body is kept.
 const maxRefusal = 16 << 10
 
-// Transport repeats a request that got 429.
+// Transport retries a request that was answered with 429 Too Many Requests.
 type Transport struct {
 	Next http.RoundTripper
-	// Words, if set, mark a server error that means the same.
+	// BusyText, if set, is a text in the body of a 5xx response that also means that the server is busy.
 	BusyText string
 }
 
@@ -32,7 +32,8 @@ func (t Transport) RoundTrip(r *http.Request) (response *http.Response, err erro
 	return response, err
 }
 
-// refuses frees the connection of a response that it reads, and leaves it a copy of the body.
+// isBusy reports whether a response says that the server is busy. If it has to read the body, it replaces that with a
+// copy, and frees the connection.
 func (t Transport) isBusy(r *http.Response) bool {
 	tooMany := r.StatusCode == http.StatusTooManyRequests
 	if !tooMany && (t.BusyText == "" || r.StatusCode < http.StatusInternalServerError) {
@@ -44,7 +45,7 @@ func (t Transport) isBusy(r *http.Response) bool {
 	return tooMany || bytes.Contains(text, []byte(t.BusyText))
 }
 
-// rewound returns a request that can be sent again, or nil.
+// cloneForRetry returns a copy of a request with a fresh body, or nil if the body cannot be read again.
 func cloneForRetry(r *http.Request) *http.Request {
 	if r.Body == nil {
 		return r

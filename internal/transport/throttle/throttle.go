@@ -8,11 +8,12 @@ import (
 )
 
 const (
-	// usualPause applies if the server names none.
+	// usualPause is the first delay before a retry if the server does not ask for one.
 	usualPause = 50 * time.Millisecond
 	// defaultTimeout applies to a request without a deadline.
 	defaultTimeout = 10 * time.Second
-	// minTries shortens the server's pause. Kubernetes asks for a second or more, and a lease would end meanwhile.
+	// minTries is how many attempts must fit before the deadline, even if the server asks for longer pauses. Kubernetes
+	// asks for a second or more, and a lease could expire meanwhile.
 	minTries = 20
 )
 
@@ -27,6 +28,7 @@ func Repeat(ctx context.Context, try func() (refused bool, asked time.Duration))
 	for unasked := usualPause; ; unasked = min(2*unasked, longest) {
 		refused, asked := try()
 		pause := min(cmp.Or(asked, unasked), longest)
+		// Stop early, so that the caller gets the server's error instead of a timeout.
 		if !refused || time.Until(deadline) < 2*pause {
 			return
 		}
@@ -38,7 +40,7 @@ func Repeat(ctx context.Context, try func() (refused bool, asked time.Duration))
 	}
 }
 
-// Call is Repeat for a server that refuses with an error. It returns the last result.
+// Call is like Repeat, for a server that signals with an error that it is busy. It returns the last error.
 func Call(ctx context.Context, isRefusal func(error) bool, call func() error) (err error) {
 	Repeat(ctx, func() (bool, time.Duration) {
 		err = call()
