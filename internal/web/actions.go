@@ -26,7 +26,7 @@ const (
 	actionsPrefix = "/actions/"
 	// maxFormBytes limits the size of a form. Fifty percent-encoded names fit several times.
 	maxFormBytes = 256 << 10
-	// actionTimeout is the timeout of a bulk action. It is below the server's write timeout.
+	// actionTimeout limits a bulk action. It is below the server's write timeout.
 	actionTimeout = 50 * time.Second
 )
 
@@ -38,10 +38,10 @@ type confirmation struct {
 	seen string
 	// count is the number of affected objects. Above typedAbove, the user must type it to confirm.
 	count int
-	// needsToken is true if the state would not show a repeat of the action. Its form then has a token, so that a
-	// double click acts once.
+	// needsToken is true if repeating the action would have a second effect. Its form then has a one-time token, so
+	// that a double click acts once.
 	needsToken bool
-	// already is the message for an action that would change nothing, or "".
+	// noChangeMessage is the message for an action that would change nothing, or "".
 	noChangeMessage string
 	do              func(ctx context.Context) (outcome, error)
 }
@@ -59,7 +59,7 @@ type outcome struct {
 
 	// objects counts the changed objects.
 	objects int
-	// secret is a page that shows a secret once, and is not cached.
+	// secret is a page that shows a secret, instead of a redirect. It is never cached.
 	secret node
 	// to is the path to redirect to, below the base path. If it is "", the user goes back to the previous page.
 	to string
@@ -73,7 +73,7 @@ func successOutcome(title string) outcome {
 	return outcome{Result: unchanged(title).Result, objects: 1}
 }
 
-// actionKind is one action that the dashboard offers.
+// actionKind describes one action that the dashboard offers.
 type actionKind struct {
 	// audit is the action's name in the audit, which is the same as for the API's call.
 	audit string
@@ -120,7 +120,7 @@ func actions() map[string]actionKind {
 	}
 }
 
-// act handles every request under /actions/.
+// handleAction handles every request under /actions/.
 func (s *site) handleAction(w http.ResponseWriter, r *http.Request, name string) {
 	kind, known := actions()[name]
 	r = author.Mark(actingAs(r, name), model.ViaDashboard, kind.audit)
@@ -239,7 +239,7 @@ func (f *form) showFailure(q *confirmation, err error) {
 	f.renderConfirmation(status, q, "This was not done", text)
 }
 
-// confirm renders the confirmation page. If title is not "", a notice stands above it.
+// renderConfirmation renders the confirmation page. If title is not "", a notice is shown above it.
 func (f *form) renderConfirmation(status int, q *confirmation, title, text string) {
 	f.title = q.Button
 	q.Back = f.BasePath + f.back
@@ -269,7 +269,7 @@ func (f *form) redirectAfter(out outcome) {
 	f.w.WriteHeader(http.StatusSeeOther)
 }
 
-// action returns a link to an action's confirmation page, or nothing if the user may not do it. pairs are the query
+// actionLink returns a link to an action's confirmation page, or nothing if the user may not do it. pairs are the query
 // parameters that name its object.
 func (p *screen) actionLink(label, name string, pairs ...string) []views.Link {
 	if !p.mayDoTo(name, pairs...) {
@@ -282,8 +282,8 @@ func rowActions(links []views.Link, of string) node {
 	return when(len(links) > 0, views.RowActions(links, of))
 }
 
-// bulk returns the form for bulk actions above a list. buttons has pairs of an action and its label. The form includes
-// the list's filter, for "all that match".
+// bulkForm returns the form for bulk actions above a list. buttons has pairs of an action and its label. The form
+// includes the list's filter, for "all that match".
 func (p *screen) bulkForm(param string, total int, buttons ...string) *views.Bulk {
 	if !p.mayDoTo("", paramGroup, p.group()) || total == 0 {
 		return nil

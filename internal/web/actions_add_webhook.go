@@ -61,7 +61,7 @@ func (f *form) registration() webhook.Registration {
 	}
 }
 
-// secretOnce is the page that shows a webhook's secret.
+// secretPage renders the page that shows a webhook's secret once.
 func secretPage(title node, secret string, note node, next []views.Link) node {
 	return block("confirm", views.Detail("secret", title,
 		block("text", "It is shown here and never again. Give it to the receiver now."),

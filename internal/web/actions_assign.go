@@ -16,7 +16,8 @@ import (
 // picked.
 const candidatesOffered, candidatesRead = 200, 10 * listLimit
 
-// askAssign assigns an orphan to a worker that the user chooses, optionally with the other orphans of the same worker.
+// askAssign builds the confirmation for assigning an orphan to a worker that the user chooses, optionally with the
+// other orphans of the same former owner.
 func (f *form) askAssign() (*confirmation, error) {
 	o, err := f.Reader.Orphan(f.values.Get(paramOrphan))
 	if err != nil {

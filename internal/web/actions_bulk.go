@@ -21,7 +21,7 @@ type selection[T any] struct {
 	gone int
 	// one is true if the action was started from a record's own page or row.
 	one bool
-	// names returns a record's group and name, and a line about it.
+	// names returns a record's group and name, and a one-line description of it.
 	names func(*T) (group, id string, line node)
 }
 
@@ -38,7 +38,7 @@ func unprocessable(title, text string, values ...any) error {
 	return &pageError{http.StatusUnprocessableEntity, title, fmt.Sprintf(text, values...)}
 }
 
-// tick loads the records that were selected in a form.
+// loadSelected loads the records that were selected in a form.
 func (c *selection[T]) loadSelected(keys []string, read func(string) (T, error)) error {
 	if len(keys) == 0 {
 		return unprocessable("Nothing is chosen", "Go back and tick some %s, or the box for all that match.", c.nouns)
@@ -58,7 +58,7 @@ func (c *selection[T]) loadSelected(keys []string, read func(string) (T, error))
 	return nil
 }
 
-// all selects the records that a filter has found.
+// selectAll selects the records that a filter has found.
 func (c *selection[T]) selectAll(list model.List[T], err error) error {
 	c.list = list.Items
 	switch {
@@ -111,7 +111,7 @@ func (c *selection[T]) newConfirmation(button, title string) *confirmation {
 // count of changed ones.
 type resultMessages struct{ done, same, many string }
 
-// each applies a change to all records. It returns an error only if every change has failed.
+// applyToEach applies a change to all records. It returns an error only if every change has failed.
 func (c *selection[T]) applyToEach(d resultMessages, change func(*T) (changed bool, err error)) (outcome, error) {
 	idOf := func(i int) string { _, id, _ := c.names(&c.list[i]); return id }
 	if record := c.single(); record != nil {

@@ -78,7 +78,7 @@ func drainState(x *query.Peer) []string {
 		strconv.FormatBool(x.Shutdown != nil))
 }
 
-// askWithdraw withdraws a request to drain.
+// askWithdraw builds the confirmation for withdrawing a request to drain.
 func (f *form) askWithdraw() (*confirmation, error) {
 	x, err := f.peerNamed(f.values.Get(paramPeer))
 	q := f.peerConfirmation(
@@ -101,7 +101,7 @@ func (f *form) askWithdraw() (*confirmation, error) {
 	return q, nameNotFound(err, "worker")
 }
 
-// askCancelDrain cancels a worker's shutdown notification.
+// askCancelDrain builds the confirmation for cancelling a worker's shutdown notification.
 func (f *form) askCancelDrain() (*confirmation, error) {
 	x, err := f.peerNamed(f.values.Get(paramPeer))
 	n := cmp.Or(x.Shutdown, &query.ShutdownView{})

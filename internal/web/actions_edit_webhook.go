@@ -10,7 +10,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/webhook"
 )
 
-// The fields of a changed webhook. The field of an existing header is paramHeader and its name.
+// The form fields for editing a webhook. An existing header's field is named paramHeader plus the header's name.
 const (
 	paramTypes, paramGroups, paramHeader = "types", "groups", "header:"
 	paramHeaderName, paramHeaderValue    = "header_name", "header_value"
@@ -54,7 +54,7 @@ func (f *form) askEditWebhook() (*confirmation, error) {
 	return q, err
 }
 
-// webhookPatch changes only what the form has. A hidden value that comes back unchanged keeps its secret.
+// webhookPatch builds a patch from the form. A redacted value that comes back unchanged keeps its secret.
 func (f *form) webhookPatch(w *webhook.Webhook) webhook.Patch {
 	headers := maps.Collect(maps.All(w.Headers))
 	for header := range w.Headers {
@@ -76,7 +76,8 @@ func (f *form) webhookPatch(w *webhook.Webhook) webhook.Patch {
 
 func (f *form) text(param string) string { return strings.TrimSpace(f.values.Get(param)) }
 
-// changedList is nil if the field is as it was shown, so that a name with a comma survives.
+// changedList parses a comma-separated field. It returns nil if the field is unchanged, so that an existing name with a
+// comma is not split.
 func (f *form) changedList(param string, old []string) *[]string {
 	if !f.values.Has(param) || f.text(param) == strings.Join(old, listSeparator) {
 		return nil

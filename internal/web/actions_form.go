@@ -24,7 +24,7 @@ const (
 	paramIn = "in"
 )
 
-// form is a request for an action. Its view has the fields that name the objects.
+// form is one request for an action's confirmation page, or the submission of that page.
 type form struct {
 	*screen
 
@@ -114,7 +114,7 @@ func pairOf(value string) (group, id string, valid bool) {
 	return group, id, found && wrongGroup == nil && wrongID == nil
 }
 
-// digest is a short fingerprint of what a form showed.
+// digest returns a short fingerprint of the state that a form shows.
 func digest(parts ...string) string {
 	h := sha256.New()
 	for _, p := range parts {

@@ -35,7 +35,7 @@ func (f *form) chooseOrphans() (*selection[query.Orphan], error) {
 	return c, cmp.Or(err, c.selectAll(f.Reader.Orphans(q)))
 }
 
-// aboutOrphan adds an orphan to a confirmation. A change of its state or claim invalidates that confirmation.
+// orphanConfirmation adds an orphan to a confirmation. A change of its state or claim invalidates that confirmation.
 func (f *form) orphanConfirmation(q *confirmation, o *query.Orphan) *confirmation {
 	claim := cmp.Or(o.Claim, &query.Claim{})
 	q.Group = o.Group

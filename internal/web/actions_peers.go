@@ -40,8 +40,8 @@ func (f *form) choosePeers() (*chosenPeers, error) {
 	return c, cmp.Or(err, c.selectAll(f.Reader.Peers(q)))
 }
 
-// aboutPeer adds a worker to a confirmation. A restart of the worker, or a change of the given state, invalidates that
-// confirmation.
+// peerConfirmation adds a worker to a confirmation. A restart of the worker, or a change of the given state,
+// invalidates that confirmation.
 func (f *form) peerConfirmation(q *confirmation, x *query.Peer, state ...string) *confirmation {
 	q.Group = x.Group
 	q.seen = digest(append(state, x.Group, x.InstanceID, x.Incarnation)...)

@@ -13,10 +13,11 @@ import (
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
 
-// remedyWords are the texts of one remedy. In title and done, {} and %s stand for the subscriptions.
+// remedyTexts holds the dashboard's texts for one kind of operator action, such as pause or restart. In title and done,
+// {} and %s stand for the subscriptions.
 type remedyTexts struct {
 	button, title, done string
-	// needless is the message for a remedy that has changed nothing.
+	// noChange is the message to show if the action has changed nothing.
 	noChange string
 	effects  []any
 	danger   bool
@@ -94,9 +95,10 @@ func remediesFor(x *query.Placement) []model.RemedyKind {
 	return []model.RemedyKind{model.RemedyPause}
 }
 
-// remedies returns the links for remediesFor. pairs are the query parameters that name the subscriptions to act on.
+// remedyLinks returns the links for remediesFor. pairs are the query parameters that name the subscriptions to act on.
 func (p *screen) remedyLinks(x *query.Placement, pairs ...string) (links []views.Link) {
 	for _, kind := range remediesFor(x) {
+		// The action name "retry" is already used for webhook deliveries.
 		action := pick(kind == model.RemedyRetry, "try-now", string(kind))
 		links = append(links, p.actionLink(remedyTextsOf(kind).button, action, pairs...)...)
 	}
@@ -125,6 +127,7 @@ func askRemedy(kind model.RemedyKind) func(*form) (*confirmation, error) {
 		q.Group = group
 		q.Danger = words.danger
 		q.Effects = nodes(words.effects...)
+		// Repeating these would have a second effect.
 		q.needsToken = kind == model.RemedyRestart || kind == model.RemedyRun
 		if len(names) == 1 {
 			q.Facts = []views.Fact{

@@ -10,7 +10,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/webhook"
 )
 
-// aboutWebhook returns a confirmation about the webhook that the form names.
+// webhookConfirmation returns a confirmation about the webhook that the form names.
 func (f *form) webhookConfirmation(button, title string, effects ...any) (*confirmation, *webhook.Webhook, error) {
 	w, err := f.Webhooks.Get(f.values.Get(paramWebhook))
 	q := newConfirmation(button, textf(title, w.URL), w.ID, w.DisabledAt.String())
@@ -34,12 +34,13 @@ func (f *form) askTest() (*confirmation, error) {
 	return q, err
 }
 
-// askRotate gives an endpoint a new secret, which is shown once.
+// askRotate builds the confirmation for rotating a webhook's secret. The new secret is shown once.
 func (f *form) askRotate() (*confirmation, error) {
 	q, w, err := f.webhookConfirmation("Rotate the secret", "Rotate the secret of {}?",
 		"The next page shows the new secret once. Give it to the receiver.",
 		"Until the overlap ends, every delivery carries the signatures of both secrets.")
-	// A form that is sent twice, even to another replica, must not discard a secret that still signs.
+	// If the form is sent twice, even to another replica, the second rotation must not discard a secret that is still
+	// in use.
 	q.seen = digest(w.ID, w.UpdatedAt.String(), w.OldSecretExpiresAt.String())
 	q.needsToken = true
 	q.Danger = true
@@ -119,7 +120,7 @@ func (f *form) askRetry() (*confirmation, error) {
 	return q, nameNotFound(cmp.Or(err, gone), "delivery")
 }
 
-// askRetryAll retries an endpoint's dead deliveries, up to listLimit in one step.
+// askRetryAll builds the confirmation for retrying a webhook's dead deliveries, up to listLimit at a time.
 func (f *form) askRetryAll() (*confirmation, error) {
 	q, w, err := f.webhookConfirmation(
 		"Retry all dead",

@@ -80,5 +80,5 @@ func nameNotFound(err error, noun string) error {
 	return pick(errors.Is(err, model.ErrNotFound) || errors.Is(err, model.ErrOtherGroup), notFoundError(noun), err)
 }
 
-// sayOf puts a name into a sentence of plain text.
+// withShortName formats a plain-text sentence with a shortened name in place of its %s.
 func withShortName(sentence, name string) string { return fmt.Sprintf(sentence, shortName(name)) }

@@ -41,7 +41,7 @@ func (p *screen) alarms() []node {
 	}))
 }
 
-// troubleView returns the URL of the page with an alarm's details.
+// alarmDetailsURL returns the URL of the page with an alarm's details.
 func (v view) alarmDetailsURL(group string, t *health.Problem) view {
 	if flag := workerFlag(t); flag != "" {
 		return v.at("/peers", paramGroup, group, paramFlag, flag)
@@ -56,7 +56,7 @@ func workerFlag(t *health.Problem) string {
 	}[t.Event]
 }
 
-// noWebhookNote returns a note that no webhook passes the alarms on, or nil if there is a webhook.
+// noWebhookNote returns a note that alarms are sent nowhere, or nil if a webhook exists.
 func (p *screen) noWebhookNote() node {
 	if p.reader.isLimited() {
 		return nil

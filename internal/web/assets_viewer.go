@@ -9,7 +9,8 @@ import (
 	swaggerui "github.com/swaggest/swgui/v5/static"
 )
 
-// viewerFiles are those of Swagger UI that /docs needs. Each is unpacked at its first use, because they take 2 MB.
+// viewerFiles returns the Swagger UI files that /docs needs. Each is unpacked on first use, because together they take
+// 2 MB.
 func viewerFiles() map[string]func() renderedPage {
 	files := map[string]func() renderedPage{}
 	for _, name := range []string{"swagger-ui-bundle.js", "swagger-ui.css"} {

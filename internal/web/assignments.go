@@ -115,7 +115,7 @@ func (p *screen) releaseAction(c *query.Claim) []views.Link {
 	return p.actionLink("Release", "release", paramClaim, c.ID)
 }
 
-// askRelease takes a claim from its holder.
+// askRelease builds the confirmation for releasing a worker's claim.
 func (f *form) askRelease() (*confirmation, error) {
 	c, err := f.Reader.ClaimByID(f.values.Get(paramClaim))
 	q := newConfirmation(

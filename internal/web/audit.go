@@ -15,7 +15,7 @@ import (
 
 const auditPerPage = 25
 
-// audit lists the operators' changes, newest first.
+// audit renders the audit log page, newest first.
 func (p *screen) audit() []node {
 	list, err := p.Reader.Audit(query.AuditQuery{Page: p.page(auditPerPage), Group: p.group(), Q: p.get(paramQ)})
 	p.failed(err)
@@ -68,7 +68,8 @@ func valueText(value json.RawMessage) node {
 	return name(text)
 }
 
-// withoutHTMLEscapes undoes what encoding/json does to three characters. The first pair skips an escaped backslash.
+// withoutHTMLEscapes reverses encoding/json's escaping of <, > and &. The first replacement keeps an escaped backslash
+// from being misread.
 func withoutHTMLEscapes(value json.RawMessage) string {
 	return strings.NewReplacer(`\\`, `\\`, `\u003c`, "<", `\u003e`, ">", `\u0026`, "&").Replace(string(value))
 }

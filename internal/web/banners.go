@@ -61,7 +61,8 @@ func (p *screen) banners() (list []node) {
 	return list
 }
 
-// serviceAlarms leaves out the alarms about the store and the bus, whose parts have banners of their own.
+// serviceAlarms returns banners for the service's own alarms. It omits those about the store and the bus, which have
+// banners of their own.
 func (p *screen) serviceAlarms() (list []node) {
 	for i, t := range p.sum.ServiceAlarms {
 		id := elementID("service", strconv.Itoa(i))

@@ -20,7 +20,7 @@ const (
 	minWidth, minHeight = 0.004, 0.03
 )
 
-// history has the data of a chart.
+// chartData has the data of a chart.
 type chartData struct {
 	// rollout is nil for a group's last hour.
 	rollout *query.RolloutRecord
@@ -40,7 +40,7 @@ func (p *screen) groupChart(b *query.Board, drains []query.Peer) node {
 	return p.chart(h.extendTo(p.now, b.Segments))
 }
 
-// upTo continues the samples to the present, and chooses an axis with room for the drains' deadlines.
+// extendTo extends the samples to the present, and chooses a time axis with room for the drains' deadlines.
 func (h chartData) extendTo(now time.Time, present state.Segments) *chartData {
 	began := now
 	if h.rollout != nil {
@@ -58,7 +58,7 @@ func (h chartData) extendTo(now time.Time, present state.Segments) *chartData {
 	h.from = pick(h.rollout != nil, began, began.Truncate(step))
 	h.to = h.from.Add(length)
 	h.until = h.from.Add(now.Sub(h.from).Truncate(step) + step)
-	// The newest change may be too young for a sample of its own.
+	// Add the current state, because the latest change may not have been sampled yet.
 	newest := state.Sample{Segments: present, At: h.until.Add(-step).UnixMilli()}
 	if n := len(h.samples); n > 0 {
 		newest.Crashes = h.samples[n-1].Crashes
@@ -77,7 +77,7 @@ func axisFor(covered time.Duration) time.Duration {
 	return covered.Truncate(time.Hour) + time.Hour
 }
 
-// endedHistory spreads a rollout over the whole axis, with a margin that shows its last sample.
+// endedRolloutChart returns the chart data for a finished rollout, with a margin so that its last sample is visible.
 func endedRolloutChart(r *query.RolloutRecord) *chartData {
 	end := r.EndedAt
 	if n := len(r.Log.Samples); n > 0 {
@@ -170,6 +170,7 @@ func (h *chartData) crashes() (marks []views.Marker) {
 	for i := range h.samples {
 		more := int(h.samples[i].Crashes) - before
 		before += more
+		// The first sample also counts the crashes from before the chart begins.
 		if more <= 0 || i == 0 && h.rollout == nil {
 			continue
 		}

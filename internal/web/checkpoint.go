@@ -70,7 +70,7 @@ func (p *screen) formersOf(x *query.Placement) node {
 	return when(rows != nil, section("Former values", rows...))
 }
 
-// replacement is a function that sets, clears or restores a subscription's checkpoint.
+// checkpointChange is a function that sets, clears or restores a subscription's checkpoint.
 type checkpointChange func(context.Context, model.SubscriptionKey) error
 
 // askCheckpoint returns the confirmation for changing a checkpoint. A new value does not invalidate it, because a

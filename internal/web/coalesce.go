@@ -15,7 +15,7 @@ const (
 	// coalesceFor is the shortest time between two renderings of one page. Requests in between wait, and share the next
 	// rendering, so a hundred open dashboards cost little more than one.
 	coalesceFor = 250 * time.Millisecond
-	// maxSlots is the number of remembered pages above which idle ones are swept.
+	// maxSlots is the number of tracked pages above which idle ones are removed.
 	maxSlots = 512
 )
 

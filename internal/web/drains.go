@@ -14,7 +14,7 @@ import (
 // workShown is how many subscriptions of a leaving peer are listed.
 const drainsPerPage, workShown = 25, 6
 
-// drains renders the page of draining workers, with what becomes of their work.
+// drains renders the page of draining workers, and where their subscriptions go.
 func (p *screen) drains() []node {
 	list, err := p.Reader.Peers(query.PeerQuery{
 		Page: p.page(drainsPerPage), Group: p.group(), Q: p.get(paramQ), Leaving: true, Order: query.OrderUrgency,

@@ -11,7 +11,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
 
-// wording is the sentence and the colour for a type of event.
+// wording is the colour (key) and the sentence with which one type of event is shown.
 type wording struct{ key, sentence string }
 
 // wordings has the wording of each type of event. The method sentence fills in the placeholders in braces.
@@ -94,11 +94,11 @@ func (p *screen) wordingOf(e *model.Event) wording {
 	case e.Data.Resolution == model.ResolvedRecovered:
 		return wording{toneGood, "{worker} took {work} back."}
 	}
-	// A newer release may have written the journal.
+	// The type may be unknown if a newer release wrote the event.
 	return cmp.Or(wordings[e.Type], wording{toneNeutral, string(e.Type)})
 }
 
-// stillLeaving reports whether the drain that an event is about goes on past its deadline.
+// stillLeaving reports whether the worker of a drain event is still draining past its deadline.
 func (p *screen) stillLeaving(e *model.Event) bool {
 	x, err := p.Reader.Peer(model.PeerKey{Group: e.Data.Group, InstanceID: e.Data.InstanceID})
 	return err == nil && (x.EndUncertain || x.Overdue) && x.Shutdown.ReceivedAt.Sub(e.Timestamp) < time.Microsecond

@@ -32,8 +32,8 @@ func (p *screen) journal() []node {
 	}
 }
 
-// withoutOrphans has the event types that are shown for placed work. It omits orphan.*, because each retry would add
-// some.
+// withoutOrphans is the event filter for groups with a workload. It omits orphan.*, because each retry of a failing
+// subscription would add more.
 const withoutOrphans = "peer.* subscription.* run.*"
 
 // eventFilter selects the events for a side panel.
@@ -89,7 +89,7 @@ func (p *screen) describe(h eventGroup, brief bool) (wording, model.Event) {
 	return p.wordingOf(h[0]), *h[0]
 }
 
-// repeatedEvent is a row of a side panel, which also stands for older ones with the same wording.
+// repeatedEvent is a row of a side panel, with the number of older events that had the same wording.
 type repeatedEvent struct {
 	eventGroup
 	wording
@@ -98,7 +98,7 @@ type repeatedEvent struct {
 	repeats int
 }
 
-// foldRepeats keeps the newest of a group's rows that have the same wording.
+// foldRepeats merges the rows of a group that have the same wording, and keeps the newest of each.
 func (p *screen) foldRepeats(newestFirst []eventGroup) (rows []repeatedEvent) {
 	for _, h := range newestFirst {
 		w, e := p.describe(h, true)
@@ -112,7 +112,7 @@ func (p *screen) foldRepeats(newestFirst []eventGroup) (rows []repeatedEvent) {
 	return rows
 }
 
-// briefEventRow fits into the two lines that a side panel gives it.
+// briefEventRow renders an event in at most two lines, for a side panel.
 func (p *screen) briefEventRow(x *repeatedEvent) views.Row {
 	first := x.eventGroup[0]
 	r := row(elementID("e", first.ID), all(

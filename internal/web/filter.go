@@ -16,7 +16,7 @@ const flagOverdue, flagStuck, flagFlapping = "overdue", "stuck", "flapping"
 // The values of paramWork select the orphans that no worker runs, or those that are still being handed over.
 const workStill, workMoving = "still", "moving"
 
-// field returns a select element from pairs of a value and a label. The first pair is the default.
+// selectField returns a select element from pairs of a value and a label. The first pair is the default.
 func selectField(name, label string, options ...string) views.Field {
 	f := views.Field{Name: name, Label: label}
 	for pair := range slices.Chunk(options, 2) {
@@ -25,7 +25,7 @@ func selectField(name, label string, options ...string) views.Field {
 	return f
 }
 
-// control returns the form control for a query parameter. It has no choices if the parameter is free text.
+// control returns the form control for a query parameter: a select, or a text field if the parameter is free text.
 func (v view) control(name string) views.Field {
 	f := func(label string, options ...string) views.Field { return selectField(name, label, options...) }
 	switch name {

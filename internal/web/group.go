@@ -10,7 +10,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
 
-// groupPage shows one group: its rollout, what is wrong and what to do, where its subscriptions run, and who ran them.
+// groupPage renders a group's page: its rollout, its problems and how to fix them, and where its subscriptions run and
+// ran.
 func (p *screen) groupPage() []node {
 	group := pick(p.id == "", p.group(), p.id)
 	if group == "" {
@@ -27,7 +28,8 @@ func (p *screen) groupPage() []node {
 		block("details", p.otherProblemLinks(group)), p.groupActions(&b))
 	p.search = &views.Search{Action: p.BasePath + "/peers", Placeholder: searchPeers, Keep: p.inSameGroup("").hidden()}
 	drains := p.drainsOf(group)
-	// Work waits for a moment in any rollout, and that must not move the rollout's panel down the page.
+	// Subscriptions wait briefly in every rollout. That is not urgent, and must not push the rollout's panel down the
+	// page.
 	urgent := b.Health.Level.NeedsPerson() || b.Current() == nil || b.Outlook() == model.OutlookFailing
 	attention := p.attentionTable(&b)
 	return []node{
@@ -44,7 +46,7 @@ func (p *screen) groupPage() []node {
 	}
 }
 
-// leaversInGroup is how many workers' orphans fit beside the drains.
+// leftWorkersInGroup is how many departed workers' orphans are listed on a group's page.
 const leftWorkersInGroup = 4
 
 // groupStatus returns a group's badge: its health if it needs attention, and otherwise the state of its rollout, if it
@@ -56,7 +58,7 @@ func groupStatus(h *health.Group, progress *query.Progress) views.Status {
 	return levelStatus(h.Level)
 }
 
-// groupSummary gives the reason for a group's health, unless the panels below have it.
+// groupSummary renders the reason for a group's health, unless the panels below show it.
 func (p *screen) groupSummary(b *query.Board) node {
 	reason := b.Health.Level == health.Changing && b.Current() == nil
 	return dim(join(" · ", nodes(groupTotals(b), when(reason, name(b.Health.Reason)),

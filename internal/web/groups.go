@@ -71,7 +71,7 @@ func (p *screen) groupRow(g *query.GroupSummary) views.Row {
 	return r
 }
 
-// versionCell is a group's versions, or its rollout in two lines.
+// versionCell renders a group's versions, or its current rollout in two lines.
 func (p *screen) versionCell(progress *query.Progress) node {
 	r := progress.Rollout
 	if r == nil {

@@ -149,7 +149,7 @@ func (p renderedPage) serve(w http.ResponseWriter, r *http.Request, status int) 
 	http.ServeContent(w, r, "", time.Time{}, bytes.NewReader(body))
 }
 
-// fail renders an error page, or a problem (RFC 9457) for a client that does not read HTML.
+// fail renders an error page, or problem+json (RFC 9457) for a client that does not accept HTML.
 func (s *site) fail(w http.ResponseWriter, r *http.Request, status int, title, text string) {
 	// htmx sends Accept: */*, but needs HTML, because it swaps the response into the page.
 	if !acceptsHTML(r) && r.Header.Get("Hx-Request") == "" {

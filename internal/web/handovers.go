@@ -15,8 +15,8 @@ func ungrouped(entries []query.JournalEntry) []eventGroup {
 	return each(entries, func(e query.JournalEntry) eventGroup { return eventGroup{&e.Event} })
 }
 
-// foldHandovers joins the events of each orderly shutdown, at the place of its first. Any other event about that
-// worker, such as an alarm, ends the row.
+// foldHandovers merges the events of each orderly shutdown into one row, at the position of the first. Any other event
+// about that worker, such as an alarm, ends the row.
 func foldHandovers(newestFirst []query.JournalEntry) (rows []eventGroup) {
 	open := map[model.PeerKey]int{}
 	for i := range slices.Backward(newestFirst) {
@@ -45,8 +45,8 @@ func continuesHandover(e *model.Event) bool {
 	}
 }
 
-// handover returns one wording and one event for all events of a shutdown. In that event, Subscriptions were handed
-// over, and Uncovered were not.
+// handover summarises the events of one shutdown as a single wording and event. In that event, Subscriptions were
+// handed over, and Uncovered were not.
 func (p *screen) handover(events eventGroup, brief bool) (wording, model.Event) {
 	last := events[0] // the newest event about the worker itself
 	waiting := map[string]bool{}

@@ -42,7 +42,7 @@ func (p *screen) headline() node {
 	return views.Headline(key, line, block("details", p.otherProblemLinks(shown)))
 }
 
-// rollingGroups links the groups with a current rollout.
+// rollingGroups renders links to the groups that have a rollout in progress.
 func (p *screen) rollingGroups(groups []query.GroupSummary) node {
 	var names []string
 	for i := range groups {
@@ -54,7 +54,8 @@ func (p *screen) rollingGroups(groups []query.GroupSummary) node {
 	return firstFew(names, len(names), namesShown, p.groupLink)
 }
 
-// strugglingRollout describes the first rollout whose new version crashes or fails, while no group has an alarm yet.
+// failingRolloutHeadline describes the first rollout whose new version crashes or fails, while no group has an alarm
+// yet.
 func (p *screen) failingRolloutHeadline(worstFirst []query.GroupSummary) node {
 	for i := range worstFirst {
 		g := &worstFirst[i]
@@ -71,14 +72,14 @@ func (p *screen) failingRolloutHeadline(worstFirst []query.GroupSummary) node {
 	return nil
 }
 
-// worstFirst sorts by health, and then by the work that is affected.
+// worstFirst sorts groups by health, and then by the amount of affected work.
 func worstFirst(groups []query.GroupSummary) []query.GroupSummary {
 	return slices.SortedStableFunc(slices.Values(groups), func(a, b query.GroupSummary) int {
 		return cmp.Or(cmp.Compare(b.Health.Level, a.Health.Level), countAlarmed(&b.Health)-countAlarmed(&a.Health))
 	})
 }
 
-// troubledIn counts a group's subscriptions, workers and versions that have an alarm.
+// countAlarmed counts a group's subscriptions, workers and versions that have an alarm.
 func countAlarmed(g *health.Group) (n int) {
 	for _, t := range g.Problems {
 		n += t.Count
@@ -86,7 +87,7 @@ func countAlarmed(g *health.Group) (n int) {
 	return n
 }
 
-// countTroubled is troubledIn for all groups of the view.
+// countAlarmedInView sums countAlarmed over all groups of the view.
 func (p *screen) countAlarmedInView() (n int) {
 	for _, g := range p.groups() {
 		n += countAlarmed(&g.Health)
@@ -94,7 +95,7 @@ func (p *screen) countAlarmedInView() (n int) {
 	return n
 }
 
-// otherTroubles renders links to the problems that a headline about the given group does not mention.
+// otherProblemLinks renders links to the problems that a headline about the given group does not mention.
 func (p *screen) otherProblemLinks(shown string) node {
 	others := 0
 	worst := health.Degraded

@@ -59,8 +59,8 @@ func join(separator string, parts []node) node {
 
 func all(parts ...any) node { return join(" ", nodes(parts...)) }
 
-// say formats a sentence, in which each {} stands for a value. A string is escaped as a user's text. If any value is
-// empty, say returns nil, so that the whole sentence disappears.
+// textf formats a sentence, in which each {} stands for a value. Strings are escaped. If any value is empty, it
+// returns nil, so that the whole sentence disappears.
 func textf(sentence string, values ...any) node {
 	var parts []any
 	for _, value := range values {
@@ -77,7 +77,8 @@ func textf(sentence string, values ...any) node {
 	return join("", nodes(append(parts, sentence)...))
 }
 
-// plural formats the sentence for one or for many, or returns nil for 0. In the sentence for many, the first {} is n.
+// plural formats the sentence for one or for many, or returns nil if n is 0. In the sentence for many, the first {} is
+// n.
 func plural(n int, one, many string, values ...any) node {
 	switch n {
 	case 0:
@@ -99,12 +100,12 @@ func wrap(in func(string, node) node, attribute string, parts []any) node {
 
 func span(class string, parts ...any) node { return wrap(views.Span, class, parts) }
 
-// mark renders words in the colour of a status.
+// coloured renders text in the colour of a status key.
 func coloured(key string, parts ...any) node { return wrap(views.Mark, key, parts) }
 func link(href string, parts ...any) node    { return wrap(views.A, href, parts) }
 func dim(parts ...any) node                  { return span("dim", parts...) }
 
-// below renders a second line in small print.
+// subline renders a second line in small print.
 func subline(parts ...any) node { return span("in", parts...) }
 
 func block(class string, parts ...any) node {
@@ -131,7 +132,7 @@ func podName(id string) node {
 	return pick(len(id) > fitsEverywhere, views.Clipped(id), name(id))
 }
 
-// lastOf returns the end of a long name, for places that would cut that off.
+// nameTail returns the last characters of a long name, which usually distinguish it from similar names.
 func nameTail(id string, limit int) string {
 	letters := []rune(id)
 	if len(letters) <= limit {
@@ -147,7 +148,7 @@ func each[T, R any](list []T, convert func(T) R) (out []R) {
 	return out
 }
 
-// few renders the first names of a list, and "+N" for the rest of its total.
+// firstFew renders the first names of a list, and "+N" for the rest of its total.
 func firstFew(list []string, total, limit int, show func(string) node) node {
 	list = list[:min(len(list), limit)]
 	return all(join(", ", each(list, show)), dim(plural(max(total-len(list), 0), "+1", "+{}")))
@@ -181,19 +182,20 @@ const (
 
 func status(key, label string) views.Status { return views.Status{Key: key, Label: label} }
 
-// badge renders a value of an enumeration in the tone that keys gives it.
+// badge renders an enumeration value as a badge. keys maps each value to its colour.
 func badge[S ~string](of S, keys map[S]string) node {
 	return views.Badge(status(cmp.Or(keys[of], "unknown"), capitalise(string(of))))
 }
 
-// tally renders a coloured count, or nil for 0.
+// colouredCount renders a coloured count, or nil for 0.
 func colouredCount(key string, n int) node { return when(n > 0, coloured(key, n)) }
 
 func timeOf(kind string, t time.Time, text string) node {
 	return pick(t.IsZero(), nil, views.Time(kind, t.UTC().Format("2006-01-02T15:04:05.000Z"), text))
 }
 
-// moment is the time at which a page was read. Its methods render the parts that depend only on a record and that time.
+// renderTime is the time at which a page's data was read. Its methods render the parts of a page that depend only on a
+// record and that time.
 type renderTime struct{ now time.Time }
 
 // age renders the time since t. The server's text is coarse, so that the page seldom changes, and live.js refines it.

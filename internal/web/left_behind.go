@@ -8,8 +8,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
 
-// withoutWorker renders the panel of orphans that no worker runs. It has one row for each worker that has left some,
-// with the next alarm first.
+// withoutWorker renders the panel of orphans that no worker runs. It has one row for each former owner, and the row
+// whose alarm is due next comes first.
 func (p *screen) withoutWorker(workers int) node {
 	segments := p.Reader.Progress(p.group()).Segments
 	list := p.Reader.LeftBehind(p.group(), workers)
@@ -58,7 +58,8 @@ func (p *screen) leftBehindRow(left *query.LeftBehind) views.Row {
 	return r
 }
 
-// takeover renders the actions for a row of orphans. It offers claims and assignments only to a group that uses them.
+// takeoverActions renders the actions for a row of orphans. It offers claims and assignments only to a group that uses
+// them.
 func (p *screen) takeoverActions(left *query.LeftBehind) node {
 	o := &left.First
 	dismiss := p.actionLink("Dismiss", "dismiss",
@@ -77,7 +78,7 @@ func (p *screen) takeoverActions(left *query.LeftBehind) node {
 		rowActions(slices.Concat(assign, dismiss), o.InstanceID))
 }
 
-// hadClaims reports whether a group, or any group for "", uses claims or assignments.
+// hadClaims reports whether a group uses claims or assignments. For "", it reports whether any group does.
 func (p *screen) hadClaims(group string) bool {
 	return slices.ContainsFunc(p.sum.Groups,
 		func(g query.GroupSummary) bool { return (group == "" || g.Group == group) && g.HadClaims })

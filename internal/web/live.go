@@ -16,7 +16,7 @@ import (
 )
 
 const (
-	// pingEvery is the interval of keep-alives. A page takes a longer silence for a lost connection.
+	// pingEvery is the interval of keep-alives. A page treats a longer silence as a lost connection.
 	pingEvery = 10 * time.Second
 	// minEventInterval is the shortest time between two messages, which limits how often a page reloads under load.
 	minEventInterval = 400 * time.Millisecond

@@ -19,7 +19,7 @@ type Login interface {
 	Authenticate(r *http.Request) (auth.Principal, error)
 	// Login begins a session for the token's principal. It returns auth.ErrRefused for an unknown token.
 	Login(w http.ResponseWriter, r *http.Request, token string) (auth.Principal, error)
-	// Begin is Login for an id that SignOn has returned.
+	// BeginSession is like Login, for a user whom single sign-on has identified as id.
 	BeginSession(w http.ResponseWriter, r *http.Request, id string) (auth.Principal, error)
 	// Renew extends a session that is about to expire.
 	Renew(w http.ResponseWriter, r *http.Request)
@@ -186,8 +186,8 @@ func (s *site) loginPageFor(w http.ResponseWriter, r *http.Request, status int, 
 	}))
 }
 
-// userOf returns the user for the footer. It is nil for a live update, because several users share one rendering. The
-// script then keeps the old footer.
+// userOf returns the logged-in user for the footer. It returns nil for a live update, because several users share one
+// rendering, and the script keeps the old footer.
 func userOf(r *http.Request) *views.User {
 	p := auth.From(r.Context())
 	return pick(p.Authenticated() && !isUpdate(r), &views.User{Name: p.Name, Scope: rightsOf(p)}, nil)

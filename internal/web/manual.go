@@ -98,7 +98,7 @@ func anchorOf(heading string) string {
 	return strings.ReplaceAll(punctuation.ReplaceAllString(strings.ToLower(heading), ""), " ", "-")
 }
 
-// target is the path in the repository to which a page's link leads.
+// resolveLink returns the repository path to which a link on a manual page points.
 func resolveLink(page, link string) string {
 	file, _, _ := strings.Cut(link, "#")
 	return path.Join(path.Dir(page), cmp.Or(file, path.Base(page)))
@@ -109,7 +109,7 @@ func isServed(page, link string) bool {
 	return strings.Contains(link, "://") || wire.IsManual("/"+file) || file == "openapi.yaml"
 }
 
-// nameInstead replaces a link by its text and the file's path.
+// replaceLinkWithPath replaces a link to a file that is not served by the link's text and the file's path.
 func replaceLinkWithPath(link *ast.Link, file string) {
 	parent := link.Parent()
 	for link.HasChildren() {

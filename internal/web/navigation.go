@@ -35,7 +35,7 @@ func (p *screen) navigation() (tabs, pages []views.Link) {
 	return tabs, pick(len(pages) > 1, pages, nil)
 }
 
-// groupTab is a page of one group. It is also marked while a page under the path "also" is open.
+// groupTab is one tab of a group's pages. It is also highlighted on the pages under the path "also".
 type groupTab struct{ label, path, also string }
 
 func groupTabs() []groupTab {
@@ -54,7 +54,7 @@ func (p *screen) isAt(tab groupTab) bool {
 	return p.under(tab.path) || tab.also != "" && p.under(tab.also)
 }
 
-// isInGroup reports whether the page is one of a group's.
+// isInGroup reports whether the current page belongs to a single group.
 func (p *screen) isInGroup() bool {
 	return p.has(paramGroup) && len(p.groups()) > 0 && (p.under("/groups") || slices.ContainsFunc(groupTabs(), p.isAt))
 }
@@ -76,7 +76,8 @@ func (p *screen) groupPages() []views.Link {
 	return pages
 }
 
-// hasUseFor reports whether a page can have something to show for the view's groups.
+// isRelevant reports whether a page can have any content for the selected groups. Other pages are hidden from the
+// navigation.
 func (p *screen) isRelevant(path string) bool {
 	switch path {
 	case "/rollouts":
@@ -89,13 +90,13 @@ func (p *screen) isRelevant(path string) bool {
 	return true
 }
 
-// usesClaims reports whether some workers of the view's groups choose their own subscriptions.
+// usesClaims reports whether any of the selected groups has watched workers, which can use claims.
 func (p *screen) usesClaims() bool {
 	uses := func(g query.GroupSummary) bool { return g.UsesClaims || g.OpenClaims > 0 }
 	return !p.has(paramGroup) && uses(p.sum.GroupSummary) || slices.ContainsFunc(p.groups(), uses)
 }
 
-// countElections counts the view's elections in some states, or in any.
+// countElections counts the selected groups' elections that are in one of the given states, or all if none is given.
 func (p *screen) countElections(in ...model.ElectionState) int {
 	list, _ := p.Reader.Elections(query.ElectionQuery{ // the only error is an invalid cursor
 		Page: model.Page{Limit: 1}, Group: p.group(), State: in,

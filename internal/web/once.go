@@ -6,12 +6,12 @@ import (
 	"time"
 )
 
-// onceKept is how long a form's outcome is remembered. A double click comes within seconds.
+// submissionRetention is how long a form's outcome is remembered. A double click comes within seconds.
 const submissionRetention = time.Minute
 
 // submissionLog makes a form that is submitted twice act once. Both submissions get the same response, because a
-// browser without JavaScript shows only the second. It lives in this replica's memory, and is for actions whose repeat
-// the state would not show.
+// browser without JavaScript shows only the second. It lives in this replica's memory, and is used for actions that are
+// not idempotent.
 type submissionLog struct {
 	mu   sync.Mutex
 	sent map[string]*submission

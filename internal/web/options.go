@@ -92,7 +92,7 @@ func (o Options) withDefaults() Options {
 	return o
 }
 
-// site is the dashboard.
+// site holds the dashboard's dependencies and shared state, and serves its pages.
 type site struct {
 	Options
 
@@ -102,7 +102,7 @@ type site struct {
 	submissionLog submissionLog
 	// assigning serialises the creation of assignments.
 	assigning sync.Mutex
-	// boot is a random id of this process.
+	// processID is a random id of this process.
 	processID string
 	// manual caches the rendered pages of the manual, by name and theme.
 	manual sync.Map

@@ -43,7 +43,8 @@ func orphanColumns() []views.Column {
 	}
 }
 
-// placed returns the subscription of an unresolved orphan if the service chooses its next owner, and otherwise nil.
+// placementOf returns the subscription of an unresolved orphan if it is part of a workload, so that the service chooses
+// its next owner. Otherwise it returns nil.
 func (p *screen) placementOf(o *query.Orphan) *query.Placement {
 	if o.State == model.OrphanResolved {
 		return nil
@@ -84,7 +85,7 @@ func unresolved() []model.OrphanState {
 	return []model.OrphanState{model.OrphanOpen, model.OrphanDelayed}
 }
 
-// dismissed counts the subscriptions whose orphans were dismissed, and that no peer serves.
+// dismissed counts the subscriptions whose orphans were dismissed, and that no worker runs.
 func (p *screen) dismissed(instance string) int {
 	list, _ := p.Reader.Orphans(query.OrphanQuery{ // the only error is an invalid cursor
 		Page: model.Page{Limit: 1}, Group: p.group(), InstanceID: instance, Unattended: true,
@@ -175,7 +176,7 @@ func (p *screen) orphanOutcome(o *query.Orphan) node {
 	return span("fate", fate)
 }
 
-// isIdle reports whether the holder of a claim is late to begin.
+// isIdle reports whether a worker has claimed an orphan, but has not started it in the expected time.
 func (m renderTime) isIdle(c *query.Claim) bool {
 	return !c.IdleAt.IsZero() && !m.now.Before(c.IdleAt)
 }

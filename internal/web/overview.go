@@ -14,10 +14,10 @@ import (
 // These page sizes keep the first load of a page below 150 KiB, including its assets.
 const peersPerPage, orphansPerPage, eventsPerPage, groupsShown = 40, 12, 15, 40
 
-// peersInOverview leaves most of the overview to the groups.
+// peersInOverview limits the workers on the overview, so that the groups get most of the space.
 const peersInOverview = 12
 
-// leaversInOverview is how many rows fit into the panel "Without a worker", whose height is fixed in app.css.
+// leftWorkersInOverview is how many rows fit into the panel "Without a worker", whose height is fixed in app.css.
 const leftWorkersInOverview = 3
 
 // overview renders the start page. Its rows and side panels have fixed heights, and panels that come and go stand below
@@ -64,7 +64,7 @@ func (p *screen) counts(group string) (g query.GroupSummary, total int) {
 	return g, total
 }
 
-// countWorking is the number that every page calls "workers". g must come from counts.
+// countWorking returns the number that the pages show as "workers". g must come from screen.counts.
 func countWorking(g *query.GroupSummary) int {
 	return g.Peers[model.StatusHealthy] + g.Peers[model.StatusDraining] + g.Overdue
 }
@@ -101,7 +101,7 @@ func (p *screen) tiles() node {
 	return views.Tiles(tiles)
 }
 
-// plainHost matches what may stand in a command that a reader pastes into a shell.
+// plainHost matches the host names that are safe to put into a command that the user pastes into a shell.
 var plainHost = regexp.MustCompile(`^[a-zA-Z0-9.:\[\]-]+$`)
 
 // curlPost renders a curl command that posts body, which must not contain a single quote.

@@ -40,6 +40,7 @@ func table[R any](
 		t.Rows = append(t.Rows, row(&list.Items[i]))
 	}
 	t.note(when(list.Partial, "This search has read only a part of the records. The next page continues it."))
+	// The claims table shares a page with another list, and so has its own cursor parameter.
 	cursor := pick(id == paramClaims, paramClaims, paramCursor)
 	if p.has(cursor) {
 		t.Pages = append(t.Pages, p.to("First page", p.set(cursor, "")))
@@ -54,7 +55,7 @@ func partOf(shown, total int) string {
 	return pick(shown == total, "", formatThousands(shown)+" of ") + formatThousands(total)
 }
 
-// tableExcerpt is table without the links to further pages.
+// tableExcerpt is like table, without the links to further pages.
 func tableExcerpt[R any](
 	p *screen, id, title string, columns []views.Column, list model.List[R], row func(*R) views.Row,
 ) *panel {
@@ -70,7 +71,7 @@ func listOf[R any](records []R, limit int) model.List[R] {
 // row returns a table row whose cells are strings, numbers or nodes.
 func row(id string, cells ...any) views.Row { return views.Row{ID: id, Cells: each(cells, nodeOf)} }
 
-// or sets the text for a panel without rows.
+// ifEmpty sets the text for a panel without rows.
 func (t *panel) ifEmpty(parts ...any) *panel {
 	t.None = all(parts...)
 	return t
@@ -86,7 +87,7 @@ func (t *panel) links(links ...views.Link) *panel {
 	return t
 }
 
-// unmatched returns the text for an empty list, which depends on whether a filter is set.
+// emptyListText returns the text for an empty list, which depends on whether a filter is set.
 func (p *screen) emptyListText(noMatch string, empty ...any) node {
 	return pick(p.filtered(), all(noMatch, p.linkTo(p.unfiltered(), "Show all")), all(empty...))
 }

@@ -13,7 +13,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
 
-// peer is the page of one peer.
+// peer renders the page of one worker.
 func (p *screen) peer() []node {
 	key := model.PeerKey{Group: cmp.Or(p.group(), model.DefaultGroup), InstanceID: p.id}
 	p.title = p.id
@@ -50,7 +50,7 @@ func (p *screen) peer() []node {
 	return columns([]node{detail}, p.orphans(p.id), p.events(eventFilter{instance: p.id}))
 }
 
-// labelLinks lead to the workers of the group that have the same value.
+// labelLinks renders a worker's labels, each linked to the group's other workers with the same value.
 func (p *screen) labelLinks(x *query.Peer) node {
 	facts := each(slices.Sorted(maps.Keys(x.Labels)), func(key string) views.Fact {
 		return fact(key, cmp.Or(p.labelLink(x, key), dim("empty")))

@@ -135,7 +135,7 @@ func flags(x *query.Peer) node {
 		span("flag", when(len(x.Directives) > 0, "drain requested")))
 }
 
-// drainTime counts down, or says when the drain ended.
+// drainTime renders a countdown to a worker's drain deadline, or when its drain ended.
 func (m renderTime) drainTime(x *query.Peer) node {
 	switch n := x.Shutdown; {
 	case n == nil:
@@ -153,7 +153,7 @@ func (m renderTime) drainTime(x *query.Peer) node {
 	return m.countdown(x.Shutdown.Deadline, x.Overdue)
 }
 
-// inFlight is the newest count of a leaving peer.
+// inFlight returns the latest count of in-flight work that a draining worker has reported.
 func inFlight(x *query.Peer) int64 {
 	if hb := x.LastHeartbeat; hb != nil && hb.ReceivedAt.After(x.Shutdown.ReceivedAt) {
 		return hb.InFlightCount
@@ -185,7 +185,7 @@ func loadText(x *query.Peer) string {
 	return strconv.FormatFloat(loadFactor(x), 'f', pick(loadFactor(x) < 100, 2, 0), 64)
 }
 
-// labelTable compares all peers of the group by the values of a label.
+// labelTable renders a table that groups the workers by the values of a label.
 func (p *screen) labelTable() node {
 	by := p.get(paramBy)
 	counts, others := p.Reader.LabelCounts(p.group(), by, labelValuesShown)

@@ -31,8 +31,8 @@ func parsePeriod(from, to string, now time.Time) (period query.Period, err error
 	return period, nil
 }
 
-// parseMoment reads an age, a time of day or a date. A time of day means the first one after the given moment. Without
-// an offset, times are in UTC.
+// parseTimeBound parses one end of a time range: an age, a time of day or a date. A time of day means its first
+// occurrence after the given time. Without an offset, times are in UTC.
 func parseTimeBound(text string, now, after time.Time) (time.Time, error) {
 	plain := strings.ToUpper(strings.TrimSpace(text))
 	plain = strings.TrimSpace(strings.TrimSuffix(strings.TrimSuffix(plain, "UTC"), "AGO"))
@@ -73,7 +73,7 @@ func periodError(err error) node {
 	return banner("period", views.ToneWarn, textf("The time range is ignored"), all(err.Error()+"."))
 }
 
-// periodForm chooses the time range of a page that has no other filter.
+// periodForm renders the form for choosing a time range, on a page that has no other filter.
 func (p *screen) periodForm() node {
 	_, fault := p.period()
 	whole := p.with(paramFrom, "", paramTo, "")

@@ -13,19 +13,20 @@ import (
 )
 
 const (
-	// seatsShown is how many workers of a version have their own row. The others share one.
+	// workerRowsShown is how many workers of a version have their own row. The others share one.
 	workerRowsShown = 24
-	// namedSquares is the largest group whose squares are large and have tooltips.
+	// maxNamedSquares is the number of subscriptions up to which a group's squares are large and have tooltips.
 	maxNamedSquares = 1000
 	// maxSquares bounds the squares of a page. In a larger group, one square stands for several subscriptions.
 	maxSquares = 5000
-	// minRoomShown is how many free places a row draws at least. It draws no more than its subscriptions otherwise.
+	// minRoomShown is the number of free slots that a worker's row may always draw. Beyond that, it draws no more free
+	// slots than the worker has subscriptions.
 	minRoomShown = 24
 	// room is the kind of a square that stands for unused capacity.
 	room = "room"
 )
 
-// scale says how a group's squares are drawn.
+// squareScale says how a group's squares are drawn.
 type squareScale struct {
 	named bool
 	// per is how many subscriptions one square stands for.
@@ -40,7 +41,7 @@ func squareScaleOf(b *query.Board) squareScale {
 	return squareScale{named: total <= maxNamedSquares, per: 1 + (total-1)/maxSquares}
 }
 
-// seats renders the panel "Where it runs": a row for each worker, with a square for each of its subscriptions.
+// placementMap renders the panel "Where it runs": a row for each worker, with a square for each of its subscriptions.
 func (p *screen) placementMap(b *query.Board) node {
 	sc := squareScaleOf(b)
 	m := views.Map{Dense: !sc.named, Scale: plural(sc.per, "One square is one subscription.", "One square is {}.")}
@@ -76,7 +77,7 @@ func (p *screen) placementMap(b *query.Board) node {
 	return when(m.Sections != nil, views.DrawMap(&m))
 }
 
-// tooLarge names the subscriptions that outweigh a worker's fair share.
+// tooLarge returns the subscriptions whose weight alone exceeds a worker's fair share.
 func tooLarge(b *query.Board) (names []string) {
 	for i := range b.WorkerTiles {
 		names = append(names, b.WorkerTiles[i].TooLarge...)
@@ -148,7 +149,7 @@ func countActive(seats []query.WorkerTile) (n int) {
 	return n
 }
 
-// troubledFirst sorts the workers with problems or changes before the others.
+// problemsFirst sorts the workers with problems or changes before the others.
 func problemsFirst(seats []query.WorkerTile) []query.WorkerTile {
 	unusual := func(q query.SubscriptionTile) bool { return q.State != health.Served }
 	var eventful []query.WorkerTile
@@ -165,7 +166,7 @@ func problemsFirst(seats []query.WorkerTile) []query.WorkerTile {
 	return append(eventful, calm...)
 }
 
-// seatNote says in words what the row's squares show.
+// workerRowNote renders a text summary of a worker's squares.
 func (p *screen) workerRowNote(s *query.WorkerTile) node {
 	return join(" · ", nodes(
 		when(s.Status == model.StatusDraining, coloured(toneChanging, "drains", p.countdown(s.Deadline, false))),
@@ -205,10 +206,11 @@ func stateCounts(squares []query.SubscriptionTile) node {
 	return join(", ", parts)
 }
 
-// kindOf returns the class of a state's squares. Both halves of a handover look alike.
+// kindOf returns the CSS class of a state's squares. Starting and stopping look the same.
 func kindOf(s health.State) string { return string(pick(s == health.Starting, health.Stopping, s)) }
 
-// squares draws subscriptions, and then the free places. Without names, equal states stand together.
+// squares returns the squares for some subscriptions, followed by those for free slots. In a large group, squares of
+// the same state are grouped together.
 func (sc squareScale) squares(list []query.SubscriptionTile, free int) (squares []views.Squares) {
 	if sc.named {
 		byName := func(a, b query.SubscriptionTile) int { return ranges.Compare(a.Name, b.Name) }

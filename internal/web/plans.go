@@ -17,7 +17,7 @@ const plansShown = 10
 
 func planRoute(id string) string { return "/plans/" + url.PathEscape(id) }
 
-// plan is the page of one plan: who is to take what, and why.
+// plan renders the page of one plan: which worker is to take which orphan, and why.
 func (p *screen) plan() []node {
 	plan, err := p.Reader.PlanByID(p.id)
 	if p.failed(nameNotFound(err, "plan")) {
@@ -136,7 +136,7 @@ func planContent(plan *state.Plan) string {
 	))
 }
 
-// askPlan makes a plan. Applying it is another step.
+// askPlan builds the confirmation for creating a plan. Applying it is a separate action.
 func (f *form) askPlan() (*confirmation, error) {
 	q := newConfirmation("Make the plan", textf("Plan takeovers for the open orphans?"))
 	group := f.groupField(paramIn, "", func(g query.GroupSummary) string {
@@ -166,7 +166,7 @@ func (f *form) askPlan() (*confirmation, error) {
 	return q, nil
 }
 
-// askApply turns a plan into assignments.
+// askApply builds the confirmation for applying a plan, which turns it into assignments.
 func (f *form) askApply() (*confirmation, error) {
 	plan, err := f.Reader.PlanByID(f.values.Get(paramPlan))
 	q := newConfirmation("Apply the plan", textf("Assign {}?", planContent(&plan)), plan.ID)

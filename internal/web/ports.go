@@ -31,7 +31,7 @@ type Commands interface {
 	Handoff(ctx context.Context) (bool, error)
 }
 
-// Reader is what the pages read.
+// Reader gives the pages read access to the service's state.
 type Reader = query.Source
 
 // Webhooks is the part of *webhook.Webhooks that the pages use.

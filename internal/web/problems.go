@@ -10,10 +10,10 @@ import (
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
 
-// troubledShown limits the groups whose problems a page lists, and troublesShown the rows for each group.
+// problemGroupsShown limits the groups whose problems a page lists, and problemsShown the rows for each group.
 const problemGroupsShown, problemsShown = 5, 6
 
-// attention is the table of what does not work, with causes and remedies. It is nil without rows.
+// attentionPanel renders the table "Needs attention", with causes and actions. It returns nil without rows.
 func attentionPanel(rows []views.Row, notes ...node) node {
 	if len(rows) == 0 {
 		return nil
@@ -29,7 +29,7 @@ func attentionPanel(rows []views.Row, notes ...node) node {
 	}}
 }
 
-// withCommands sets the commands of an advice, which stand between backticks, in a fixed width.
+// withCommands renders advice, with the commands between its backticks in a monospace font.
 func withCommands(advice string) node {
 	var parts []node
 	for i, part := range strings.Split(advice, "`") {
@@ -38,7 +38,7 @@ func withCommands(advice string) node {
 	return join("", parts)
 }
 
-// worstTroubles renders the table "Needs attention" for the worst of some groups.
+// worstProblems renders the table "Needs attention" for the worst of some groups.
 func (p *screen) worstProblems(groups []query.GroupSummary, withPaused bool) node {
 	several := len(groups) > 1
 	groups = slices.DeleteFunc(worstFirst(groups), func(g query.GroupSummary) bool {
@@ -65,7 +65,7 @@ func (p *screen) worstProblems(groups []query.GroupSummary, withPaused bool) nod
 		plural(max(len(groups)-problemGroupsShown, 0), "1 more group is left out.", "{} more groups are left out."))...)
 }
 
-// troubleRow is one row for all subscriptions with one cause. Its remedies act on them all.
+// problemRow renders one row for all subscriptions with the same cause. Its actions apply to all of them.
 func (p *screen) problemRow(t *query.Cause, advice node) views.Row {
 	x := &t.First[0]
 	var subject string
@@ -106,7 +106,7 @@ func (p *screen) sharedCause(t *query.Cause) node {
 	})))
 }
 
-// orphanTroubles has the row for undeclared work that is orphaned, or whose workers keep crashing.
+// orphanProblemRows returns the row for watched subscriptions that are orphaned, or whose workers keep crashing.
 func (p *screen) orphanProblemRows(group string, h *health.Group) (rows []views.Row) {
 	g, _ := p.counts(group)
 	for _, t := range h.Problems {
@@ -131,7 +131,7 @@ func (p *screen) orphanProblemRows(group string, h *health.Group) (rows []views.
 	return rows
 }
 
-// checkpointTroubles are the rows for subscriptions that run, but have lost their progress or cannot store it.
+// checkpointProblemRows returns the rows for subscriptions that run, but have lost their checkpoint or cannot save it.
 func (p *screen) checkpointProblemRows(group string, h *health.Group) (rows []views.Row) {
 	for _, t := range h.Problems {
 		if t.Event != model.EventSubscriptionRewound && t.Event != model.EventSubscriptionUnsaved {

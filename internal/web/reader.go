@@ -8,11 +8,11 @@ import (
 	"github.com/coordsvc/coordsvc/internal/query"
 )
 
-// reader has the permissions of the dashboard's user.
+// viewer holds the permissions of the dashboard's user.
 type viewer struct {
 	// rights is the principal without its name, so that users with equal rights share renderings.
 	rights auth.Principal
-	// groups are those that the token is bound to.
+	// groups are the groups to which the user's token is limited.
 	groups model.Team
 	// readOnly hides all actions, whatever the token allows.
 	readOnly bool
@@ -43,12 +43,13 @@ func requiredScope(action string) auth.Scope {
 	return auth.Operator
 }
 
-// refusesAction reports whether the reader's binding excludes an action, because it concerns all groups.
+// refusesAction reports whether an action is forbidden because it concerns all groups, and the user is limited to some.
 func (r viewer) refusesAction(action string) bool {
 	return action == "hand-over" && r.rights.For(requiredScope(action)).Team().Restricted()
 }
 
-// refusesPage reports whether the reader's binding excludes a page. group is the one that the address names, or "".
+// refusesPage reports whether a page is forbidden because the user is limited to other groups. group is the one that
+// the URL names, or "".
 func (r viewer) refusesPage(page route, group string) bool {
 	return r.isLimited() && (page.path == "/system" || group != "" && !r.groups.Has(group))
 }
@@ -59,8 +60,8 @@ func (p *screen) mayDo(action string) bool {
 	return !p.reader.readOnly && p.reader.rights.For(need).Scope.Allows(need) && !p.reader.refusesAction(action)
 }
 
-// mayDoTo is mayDo for the object that a query parameter names. A user with several roles may see groups that they may
-// not change.
+// mayDoTo is like mayDo, for the object that the query parameters name. A user with several roles may see groups that
+// they may not change.
 func (p *screen) mayDoTo(action string, pairs ...string) bool {
 	if may := p.mayDo(action); !may || !p.reader.rights.AddsUp || len(pairs) == 0 {
 		return may
@@ -99,7 +100,7 @@ func actingAs(r *http.Request, action string) *http.Request {
 	return r
 }
 
-// refuseUnbound responds with 403 to a request for a group that the token does not cover. The page repeats nothing from
+// forbidGroup responds with 403 to a request for a group that the token does not cover. The page echoes nothing from
 // the URL.
 func (s *site) forbidGroup(w http.ResponseWriter, r *http.Request, group string, need auth.Scope) {
 	reader := s.viewerOf(r)

@@ -13,7 +13,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
 
-// rolloutBadge is a rollout's judgement in a word or two.
+// rolloutBadge returns a rollout's verdict as a badge.
 func rolloutBadge(r *query.RolloutRecord) views.Status {
 	switch r.Outlook {
 	case model.OutlookRolledBack:
@@ -49,7 +49,7 @@ func (v view) rolloutView(r *query.RolloutRecord) view {
 	return v.at("/rollouts/"+decimal(r.Number), paramGroup, r.Group)
 }
 
-// progress is the first panel of a group: how its rollout is going, and where its subscriptions stand.
+// progress renders the first panel of a group's page: the progress of its rollout, and the states of its subscriptions.
 func (p *screen) progress(b *query.Board) node {
 	parts := segmentsOf(b.Segments, b.Current())
 	t := &panel{views.Panel{
@@ -72,7 +72,7 @@ func (p *screen) withoutRollout(b *query.Board) node {
 	return all(span("big", worstSegment(b.Segments)), span("sub", about))
 }
 
-// worstSegment states the most urgent fact about a group's subscriptions.
+// worstSegment renders the most urgent fact about a group's subscriptions, such as how many have no worker.
 func worstSegment(g state.Segments) node {
 	return cmp.Or(
 		plural(int(g.WithoutWorker), "1 subscription is without a worker", "{} subscriptions are without a worker"),
@@ -83,7 +83,8 @@ func worstSegment(g state.Segments) node {
 		textf("No subscription is running"))
 }
 
-// rolloutSentence gives the verdict with its figures. Pass the group's Progress only for the rollout that it has.
+// rolloutSentence renders a rollout's verdict with its figures. Pass the group's Progress only if r is the group's
+// current rollout.
 func (p *screen) rolloutSentence(r *query.RolloutRecord, now *query.Progress) node {
 	g, _ := p.counts(r.Group)
 	overdue := plural(g.Overdue, "1 worker is past its deadline", "{} workers are past their deadline")
@@ -102,7 +103,7 @@ func (p *screen) rolloutSentence(r *query.RolloutRecord, now *query.Progress) no
 	))))
 }
 
-// roughly writes one of a rollout's figures, with a question mark if it is uncertain.
+// rolloutDuration formats one of a rollout's durations, with a question mark if its figures are uncertain.
 func rolloutDuration(r *query.RolloutRecord, d time.Duration) string {
 	return durationText(d) + pick(r.Uncertain, "?", "")
 }
@@ -123,7 +124,7 @@ func crashesOf(r *query.RolloutRecord, none string) node {
 		when(len(r.Log.Samples) > 0, none))
 }
 
-// rolloutList has a group's rollouts, the newest first.
+// rolloutList renders a group's rollouts, the newest first.
 func (p *screen) rolloutList() []node {
 	p.setView(p.set(paramGroup, cmp.Or(p.group(), model.DefaultGroup)))
 	records, err := p.Reader.Rollouts(p.group())
@@ -148,7 +149,7 @@ func (p *screen) rolloutList() []node {
 		model.VersionLabel))}
 }
 
-// rolloutPage shows one rollout, also after its end.
+// rolloutPage renders the page of one rollout, whether it is running or has ended.
 func (p *screen) rolloutPage() []node {
 	group := cmp.Or(p.group(), model.DefaultGroup)
 	p.setView(p.set(paramGroup, group))

@@ -13,7 +13,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
 
-// route is a page under a tab. One without a label shows a single record, whose id follows the path.
+// route describes one page of the dashboard. A route without a label shows a single record, whose ID follows the path.
 type route struct {
 	tab, path, label string
 	parts            func(*screen) []node
@@ -25,7 +25,7 @@ const (
 	tabAlarms, tabWebhooks, tabSystem            = "Alarms", "Webhooks", "System"
 )
 
-// routes are the pages in the order of the navigation. A tab leads to the first of its pages.
+// routes returns the pages in the order of the navigation. A tab links to the first of its pages.
 func routes() []route {
 	return []route{
 		{tabGroups, "/", "All groups", (*screen).overview},
@@ -72,7 +72,7 @@ func public(p string) bool {
 		strings.HasPrefix(p, staticPrefix)
 }
 
-// Paths returns every path that the dashboard serves. A slash at the end of a longer path stands for an id or a file.
+// Paths returns every path that the dashboard serves. A trailing slash means that an ID or a file name follows.
 func Paths() []string {
 	paths := []string{livePath, iconPath, staticPrefix}
 	paths = slices.AppendSeq(paths, maps.Keys(new(site).loginHandlers()))
@@ -85,7 +85,7 @@ func Paths() []string {
 	return paths
 }
 
-// dispatch finds the page by the escaped path, because an id may hold a slash.
+// dispatch routes a request to its page. It uses the escaped path, because an ID may contain a slash.
 func (s *site) dispatch(w http.ResponseWriter, r *http.Request, path string) {
 	for _, page := range routes() {
 		rest, found := strings.CutPrefix(cmp.Or(path, "/"), page.path)
@@ -125,6 +125,7 @@ func (s *site) show(w http.ResponseWriter, r *http.Request, page route, id strin
 	}
 	render := func(ctx context.Context) renderedPage {
 		p := s.screen(r, v)
+		// A user who is limited to some groups sees one group at a time.
 		if reader.isLimited() && id == "" && !v.has(paramGroup) {
 			p.setView(v.set(paramGroup, p.firstGroup()))
 		}

@@ -28,13 +28,13 @@ type screen struct {
 	sum    query.Summary
 	// tab is the one that the page is under, or "".
 	tab string
-	// id names the record of a page that shows one, and crumb leads to its list.
+	// id is the ID of the record that the page shows, if any. crumb is the link back to its list.
 	id, title string
 	crumb     node
-	// heading replaces the headline, and search stands in the navigation. Either may be nil.
+	// heading replaces the usual headline, and search is the navigation's search form. Either may be nil.
 	heading node
 	search  *views.Search
-	// fixed is true for a page without live updates, on which the user types or copies text.
+	// noLiveUpdates is true for a page without live updates, on which the user types or copies text.
 	noLiveUpdates bool
 	isOverview    bool
 	// err is the first error of a read. If it is set, an error page is rendered instead.
@@ -67,7 +67,7 @@ func (p *screen) failed(err error) bool {
 	return err != nil
 }
 
-// about sets the title of a record's page, and the link back to its list.
+// setRecordTitle sets the title of a record's page, and the link back to its list.
 func (p *screen) setRecordTitle(title, list string, at view) {
 	p.title = title
 	p.crumb = views.Crumb(p.to(list, at))
@@ -90,7 +90,7 @@ func (p *screen) choices(f views.Field, current string) []views.Link {
 	})
 }
 
-// frame wraps a page's content in the layout, with the navigation, the headline and the banners.
+// layout wraps a page's content in the layout, with the navigation, the headline and the banners.
 func (p *screen) layout(parts ...node) node {
 	frozen := p.r.URL.Query().Get(paramRefresh) == "off" && !p.noLiveUpdates
 	told := result(p.r)
@@ -155,7 +155,7 @@ func partsOf(parts []model.PartHealth) node {
 	})))
 }
 
-// groupSwitch opens the page of a group, or the list of all groups.
+// groupSwitch renders the selector that opens a group's page, or the list of all groups.
 func (p *screen) groupSwitch() node {
 	if p.noLiveUpdates || p.sum.Groups == nil {
 		return nil

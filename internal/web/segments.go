@@ -9,20 +9,21 @@ import (
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
 
-// segment is one part of a group's subscriptions. Its kind names a fill in the style sheet.
+// segment is one part of the bar or chart of a group's subscriptions, such as those on the new version. kind is its CSS
+// class.
 type segment struct {
 	kind  string
 	count int
 	label node
 	// down is true for an outage, which is drawn wide enough to be seen, however small it is.
 	down bool
-	// fraction corrects the count, if workers of both versions share a subscription.
+	// fraction is added to count if workers of both versions share a subscription.
 	fraction float64
 }
 
 func (s *segment) size() float64 { return float64(s.count) + s.fraction }
 
-// amount is the count, or a percentage of all parts if the count is not exact.
+// amount renders the segment's count, or its percentage of all segments if the count is fractional.
 func (s *segment) amount(parts []segment) node {
 	if s.fraction == 0 {
 		return all(s.count)

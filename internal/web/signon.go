@@ -11,9 +11,10 @@ import (
 
 // SignOn logs people in at an OpenID Connect issuer. callback is the URL to which the issuer sends them back.
 type SignOn interface {
-	// BeginLogin returns the issuer's page.
+	// BeginLogin starts a login, and returns the issuer's URL to redirect to.
 	BeginLogin(w http.ResponseWriter, r *http.Request, callback, next string) (string, error)
-	// FinishLogin returns the id of the person's session, and the page that BeginLogin got.
+	// FinishLogin handles the issuer's callback. It returns the ID for the user's session, and the page that was passed
+	// to BeginLogin as next.
 	FinishLogin(w http.ResponseWriter, r *http.Request, callback string) (id, next string, err error)
 }
 
@@ -26,7 +27,8 @@ func (s *site) signOnLink(next string) string {
 	return pick(s.SignOn != nil, cmp.Or(s.PublicURL, s.BasePath)+begin.String(), "")
 }
 
-// callbackURL may trust the Host header, because the issuer accepts only the URLs that are registered there.
+// callbackURL returns the URL to which the issuer redirects after a login. It can trust the Host header, because the
+// issuer accepts only registered URLs.
 func (s *site) callbackURL(r *http.Request) string {
 	return cmp.Or(s.PublicURL, pick(auth.OverTLS(r), "https://", "http://")+r.Host+s.BasePath) + callbackPath
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/webhook"
 )
 
-// silenceScope says what a silence is about.
+// silenceScope describes which groups, workers and subscriptions a silence covers.
 func silenceScope(one *state.Silence) string {
 	var parts []string
 	for _, p := range []struct{ noun, text string }{

@@ -79,7 +79,7 @@ func sparkText(intervals []time.Duration) string {
 // unknownValue leaves a gap in a curve.
 const unknownValue = -1
 
-// curve draws values from 0 to their largest, the newest at the right.
+// curve returns a line chart of the values, scaled from 0 to their maximum, with the newest at the right.
 func curve(values []float32) *views.Spark {
 	known := slices.DeleteFunc(slices.Clone(values), func(v float32) bool { return v == unknownValue })
 	if len(values) < 2 || len(known) == 0 {
@@ -111,7 +111,7 @@ func sparkNode(s *views.Spark) node {
 	return views.Drawing(*s)
 }
 
-// bar shows a part of a whole.
+// bar renders a horizontal bar that shows part as a share of whole.
 func bar[N int | int64 | float64](part, whole N, high bool) node {
 	if whole <= 0 {
 		return nil

@@ -14,7 +14,8 @@ func levelStatus(l health.Level) views.Status {
 	return status(keys[l], capitalise(l.String()))
 }
 
-// stateStatus is red if no worker runs the subscription, or if a person is needed.
+// stateStatus returns the badge for a subscription's state. It is red if no worker runs the subscription, or if an
+// operator must act.
 func stateStatus(s *health.Status) views.Status {
 	key := toneChanging
 	switch {
@@ -42,7 +43,7 @@ func (p *screen) cause(x *query.Placement) node {
 	return all(name(x.Status.Cause), subline(p.causeDetails(x)))
 }
 
-// circumstances names the worker and the times that belong to a subscription's cause.
+// causeDetails renders the worker and the times that explain why a subscription does not run.
 func (p *screen) causeDetails(x *query.Placement) node {
 	owner := p.peerLink(x.Group, x.Owner.ID)
 	nextTry := textf("next try at {}", p.clock(x.NotBefore))

@@ -11,7 +11,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
 
-// subscription is the page of one subscription.
+// subscription renders the page of one subscription.
 func (p *screen) subscription() []node {
 	key := model.SubscriptionKey{Group: cmp.Or(p.group(), model.DefaultGroup), Subscription: p.id}
 	p.title = p.id
@@ -93,7 +93,7 @@ func formerOwnerColumns() []views.Column {
 	}
 }
 
-// ownerOf is the peer that runs a subscription, the first of several, or "".
+// ownerOf returns the worker that runs a subscription, the first if there are several, or "".
 func ownerOf(s *query.Subscription) string {
 	if len(s.ServedBy) > 0 {
 		return s.ServedBy[0]
@@ -138,7 +138,8 @@ func (p *screen) lagOf(owner model.PeerKey) node {
 	)
 }
 
-// explanation explains a placed subscription. In a group with claims, it names peers that could take it over.
+// explanation renders why a placed subscription runs where it does. For a watched one, it lists the workers that could
+// take it over.
 func (p *screen) explanation(s *query.Subscription) node {
 	if s.Placement == nil || !s.Placement.Placed {
 		return when(p.hadClaims(s.Group), section("Possible successors", p.successorCandidates(s)))

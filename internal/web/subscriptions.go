@@ -13,7 +13,7 @@ import (
 // urgentShown limits the orphaned subscriptions that are listed before the first page.
 const subscriptionsPerPage, urgentShown = 50, 25
 
-// subscriptions lists who runs what, by name. Subscriptions that do not work are listed first.
+// subscriptions renders the list of subscriptions and their workers. Those that are not running come first.
 func (p *screen) subscriptions() []node {
 	list, err := p.Reader.Subscriptions(query.SubscriptionQuery{
 		Page: p.page(subscriptionsPerPage), Group: p.group(), Q: p.get(paramQ), Dashboard: true,
@@ -76,7 +76,7 @@ func (p *screen) urgentSubscriptions() (list []query.Subscription) {
 	return list
 }
 
-// byUrgency sorts by state. Within a state, those that need a person come first.
+// byUrgency compares subscriptions by state. Within a state, those that need an operator come first.
 func byUrgency(a, b query.Subscription) int {
 	rank := func(s *health.Status) int {
 		return 2*slices.Index(health.States(), s.State) + pick(s.NeedsPerson, 0, 1)

@@ -23,13 +23,13 @@ func coarseAge(d time.Duration) string {
 	return strconv.Itoa(int(d/(24*time.Hour))) + " d"
 }
 
-// clockText is the time of day in UTC, with the date unless it is today's.
+// clockText formats a time of day in UTC, with the date unless that is today.
 func clockText(now, t time.Time) string {
 	today := now.UTC().Format(time.DateOnly) == t.UTC().Format(time.DateOnly)
 	return t.UTC().Format(pick(today, time.TimeOnly, "2 Jan 15:04"))
 }
 
-// durationText is a duration for people: "850 ms", "5.2 s", "12 s", "3 min 20 s", "1 h 5 min".
+// durationText formats a duration for display: "850 ms", "5.2 s", "12 s", "3 min 20 s", "1 h 5 min".
 func durationText(d time.Duration) string {
 	switch {
 	case d < time.Second:
@@ -59,7 +59,7 @@ func signedDuration(d time.Duration) string {
 	return "+" + durationText(max(d, 0))
 }
 
-// capital capitalises the first letter. It is only for our own words, which are ASCII.
+// capitalise capitalises the first letter. It is only for our own words, which are ASCII.
 func capitalise(s string) string { return strings.ToUpper(s[:min(1, len(s))]) + s[min(1, len(s)):] }
 
 func countNoun(n int, one, many string) string {
@@ -69,7 +69,7 @@ func countNoun(n int, one, many string) string {
 	return formatThousands(n) + " " + many
 }
 
-// some joins the first names and counts the rest.
+// joinFirst joins the first limit names, and appends the number of the rest.
 func joinFirst(names []string, limit int) string {
 	if len(names) <= limit {
 		return strings.Join(names, ", ")
@@ -83,7 +83,7 @@ func elementID(prefix string, parts ...string) string {
 	return prefix + "-" + hex.EncodeToString(sum[:6])
 }
 
-// spaced writes a value of an enumeration as words.
+// enumWords replaces the underscores in an enumeration value by spaces.
 func enumWords[S ~string](value S) string { return strings.ReplaceAll(string(value), "_", " ") }
 
 func decimal(n uint64) string { return strconv.FormatUint(n, 10) }
@@ -95,7 +95,7 @@ func behindText(seconds float64) string {
 // These Unicode isolates keep a right-to-left name from reordering its sentence, where <bdi> is not available.
 const isolate, popIsolate = "\u2068", "\u2069"
 
-// short truncates a name for use in a sentence.
+// shortName truncates a name for use in a sentence.
 func shortName(name string) string {
 	const most = 60
 	if runes := []rune(name); len(runes) > most {

@@ -19,13 +19,15 @@ import (
 const (
 	// minGap is the shortest gap that is drawn. A shorter one is an ordinary handover.
 	minGap = time.Second
-	// minPercent keeps a short gap visible, and labelPercent is the room that a label needs.
+	// minPercent is the smallest width of a gap, so that it stays visible. labelPercent is the width that a label
+	// needs.
 	minPercent, labelPercent = 0.4, 8
 	labelLetters             = 18
 	axisTicks                = 4
 )
 
-// timeline draws who ran some of a group's subscriptions. total counts them all.
+// timeline renders which workers ran some of a group's subscriptions over time. total is the number of all its
+// subscriptions.
 func (p *screen) timeline(title, group string, t *query.Timeline, total int) node {
 	if len(t.Tracks) == 0 {
 		return nil
@@ -57,7 +59,7 @@ func timelineColumns() []views.Column {
 	}
 }
 
-// palette is the number of colours that the style sheet has for workers.
+// paletteSize is the number of colours that the style sheet has for workers.
 const paletteSize = 6
 
 // workerColours gives each worker of a timeline the colour of its id's hash, or the next one that is still free.
@@ -122,7 +124,7 @@ func versionOf(s *query.Span) string {
 	return pick(s.Kind == query.SpanRun && s.Run.Version != "", "("+s.Run.Version+")", "")
 }
 
-// lastGap says what caused the newest gap.
+// lastGap renders the cause of the latest period in which a subscription did not run.
 func (p *screen) lastGap(track *query.Track) (cause node) {
 	for i := range track.Spans {
 		if s := &track.Spans[i]; s.Kind == query.SpanGap && s.To.Sub(s.From) >= minGap && s.Run.End != "" {
@@ -143,7 +145,7 @@ func trackTotals(track *query.Track) node {
 	return join(" · ", nodes(down, dim(countNoun(len(owners), "owner", "owners"))))
 }
 
-// runEnd says how a run ended, and where.
+// runEnd renders how a run ended, and on which worker.
 func (p *screen) runEnd(run *state.Run) node {
 	where := all(podName(run.ID), when(run.Version != "", textf("({})", run.Version)))
 	how := nodeOf(enumWords(run.End) + pick(run.End == model.RunMoved, " from", " on"))

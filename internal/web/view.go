@@ -51,6 +51,7 @@ func parseView(route string, q url.Values) (view, error) {
 		v = v.set(name, q.Get(name))
 		if values := v.allowed(name); values != nil {
 			last := len(values) - 1
+			// Old links may have this value.
 			good := slices.Contains(values, q.Get(name)) || name == paramStatus && q.Get(name) == "unknown"
 			check(name, good, strings.Join(values[:last], ", ")+" or "+values[last])
 		}
@@ -76,7 +77,8 @@ func (v view) group() string          { return v.get(paramGroup) }
 
 func (v view) has(names ...string) bool { return slices.ContainsFunc(names, v.params.Has) }
 
-// set returns a copy with pairs of names and values. An empty value removes its parameter.
+// set returns a copy of the view with the given pairs of parameter names and values. An empty value removes its
+// parameter.
 func (v view) set(pairs ...string) view {
 	params := url.Values{}
 	maps.Copy(params, v.params)
@@ -99,7 +101,7 @@ func (v view) at(route string, pairs ...string) view {
 	return view{route: route}.set(paramTime, v.get(paramTime)).set(pairs...)
 }
 
-// beside returns the URL of another page of the same group.
+// inSameGroup returns the URL of another page of the same group.
 func (v view) inSameGroup(route string, pairs ...string) view {
 	return v.at(route, paramGroup, v.group()).set(pairs...)
 }
@@ -121,7 +123,7 @@ func (v view) groupView(group string) view {
 	return v.at("/groups/" + url.PathEscape(group))
 }
 
-// under reports whether the view is a page, or one of its records.
+// under reports whether the view is the page at path, or one of its records.
 func (v view) under(path string) bool { return v.route == path || strings.HasPrefix(v.route, path+"/") }
 
 func (v view) String() string {
@@ -142,7 +144,7 @@ func (s *site) url(v view) string { return s.BasePath + v.String() }
 
 const themeCookie = "coordsvc_theme"
 
-// theme is light, dark or "".
+// theme returns the user's colour theme: "light", "dark" or "".
 func theme(r *http.Request) string {
 	c, err := r.Cookie(themeCookie)
 	if err != nil || (c.Value != "light" && c.Value != "dark") {

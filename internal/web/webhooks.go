@@ -92,14 +92,15 @@ func (m renderTime) endpointState(w *webhook.Webhook) node {
 	return views.Badge(status(toneGood, "Enabled"))
 }
 
-// mayDisable is also true for a webhook that the service has disabled, if doing so by hand would end its alarm.
+// mayDisable reports whether to offer the action "Disable". It is also offered for a webhook that the service has
+// disabled, because that ends its alarm.
 func mayDisable(w *webhook.Webhook) bool { return w.Enabled || !w.BrokenSince.IsZero() }
 
 func (p *screen) retryAllAction(w *webhook.Webhook) []views.Link {
 	return pick(w.Enabled && w.Counts.Dead > 0, p.actionLink("Retry all dead", "retry-all", paramWebhook, w.ID), nil)
 }
 
-// endpoint is the page of one endpoint with its deliveries.
+// endpoint renders the page of one webhook with its deliveries.
 func (p *screen) endpoint() []node {
 	w, err := p.Webhooks.Get(p.id)
 	if p.failed(nameNotFound(err, "webhook")) {
@@ -187,7 +188,7 @@ func (p *screen) subjectOf(d *state.Delivery) node {
 }
 
 func deliveryBadge(d *state.Delivery) node {
-	// A message about an alarm also counts as delivered if it has become needless before it arrived.
+	// A message about an alarm is marked as delivered if it became redundant before an attempt succeeded.
 	if n := len(d.Attempts); d.Status() == state.DeliveryDelivered && n > 0 && d.Attempts[n-1].Error != "" {
 		return views.Badge(status(toneNeutral, "No longer needed"))
 	}
@@ -204,7 +205,7 @@ func attemptText(a *state.Attempt) node {
 	)
 }
 
-// delivery is the page of one delivery with its attempts.
+// delivery renders the page of one delivery with its attempts.
 func (p *screen) delivery() []node {
 	d, err := p.Webhooks.Delivery(p.id)
 	w, gone := p.Webhooks.Get(d.WebhookID)

@@ -28,7 +28,8 @@ const (
 	workerStates
 )
 
-// tileLook describes a state. A tile without a sign shows a count or a countdown.
+// tileStyle is how a worker's state is drawn: its CSS class, its symbol and its name. A tile without a symbol shows a
+// count or a countdown.
 type tileStyle struct{ kind, sign, word string }
 
 func (s workerState) style() tileStyle {
@@ -65,13 +66,14 @@ func stateOfWorker(s *query.WorkerTile, crashed map[string]bool) workerState {
 	return pick(len(s.SubscriptionTiles) > 0, workerBusy, workerIdle)
 }
 
-// workerTiles has a tile for each worker, by version.
+// workerTiles renders a tile for each worker, grouped by version.
 func (p *screen) workerTiles(b *query.Board) node {
 	crashed := map[string]bool{}
 	for _, crash := range cmp.Or(b.Current(), &query.RolloutRecord{}).Log.Crashes {
 		crashed[crash.ID] = true
 	}
 	parts := byVersion(b)
+	// The link needs room too.
 	limit := pick(len(b.WorkerTiles) <= tilesShown, tilesShown, tilesShown/max(len(parts), 1)-4)
 	sections := each(parts, func(seats []query.WorkerTile) views.WorkerSection {
 		return p.tileSection(b, seats, crashed, limit)
@@ -118,6 +120,7 @@ func (p *screen) tileSection(
 		if word := workerState(is).style().word; word != "" && len(alike) > 0 {
 			counts = append(counts, all(len(alike), word))
 		}
+		// So that no single state fills all tiles.
 		limit := pick(len(seats) > most && workerState(is) < workerBusy, most/2, most)
 		for _, s := range alike[:min(len(alike), limit, most-len(shown))] {
 			shown[s] = true

@@ -9,7 +9,7 @@ type Column struct {
 	Width Width
 	// Wide makes the column's cells take a whole line on a phone.
 	Wide bool
-	// Steady keeps the column even if it is empty, so that the others do not move when it gets content.
+	// Steady keeps the column even if it is empty, so that the layout does not shift when it gets content.
 	Steady bool
 }
 

@@ -1,7 +1,7 @@
-// Package views has the parts that the dashboard's pages are made of: a layout, panels with tables or lists, forms, and
-// inline pieces such as badges and times. Package web decides every text, link and class.
+// Package views has the templ components from which the dashboard's pages are built: a layout, panels with tables or
+// lists, forms, and inline pieces such as badges and times. Package web decides every text, link and class.
 //
-// What must hold:
+// Invariants:
 //   - Nothing here reads a clock, so equal models give equal bytes. Instants are <time datetime>, which the browser
 //     turns into ages and countdowns.
 //   - templ escapes all text. Users' names stand in <bdi>, because they may have any direction.

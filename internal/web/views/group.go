@@ -9,7 +9,7 @@ import (
 // Map shows the subscriptions of a group as squares, in a row for each worker.
 type Map struct {
 	Sections []MapSection
-	// Dense makes the squares small. Scale says what one stands for.
+	// Dense makes the squares small. Scale says how many subscriptions one square stands for.
 	Dense bool
 	Scale Node
 	// Legend has the kinds of squares that occur.
@@ -30,7 +30,7 @@ type MapRow struct {
 	Wide      bool
 }
 
-// Squares are equal squares side by side. Kind chooses their shape and colour.
+// Squares is a run of identical squares. Kind selects their shape and colour.
 type Squares struct {
 	Kind, Title string
 	Count       int
@@ -49,7 +49,7 @@ func drawSquares(all []Squares) string {
 	return html.String()
 }
 
-// Track is one row of a timeline. Label says the same in words.
+// Track is one row of a timeline. Label is its text for screen readers.
 type Track struct {
 	Label     string
 	Stretches []Stretch

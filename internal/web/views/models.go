@@ -5,14 +5,14 @@ import "github.com/a-h/templ"
 // Node is any piece of a page. Models use nil for what is absent.
 type Node = templ.Component
 
-// Page is what every page has around its content.
+// Page has the data for the layout around a page's content.
 type Page struct {
 	Title, Icon string
 	// Theme is light, dark or "" for the system's. Zone is utc or local.
 	Theme, Zone string
 	// Source is the URL from which the page updates itself. It is "" for a frozen page or a form.
 	Source string
-	// Pause stops or resumes the updates; nil on a form.
+	// Pause is the link that pauses or resumes live updates. It is nil on a form.
 	Pause *Link
 	// Base is the base path, and Asset returns the address of a static file.
 	Base, Home          string
@@ -43,21 +43,21 @@ type Login struct {
 // Link leads to a page, or to the confirmation of an action.
 type Link struct {
 	Label, Href string
-	// Current marks the one that is shown.
+	// Current is true for the link to the page that is shown.
 	Current bool
 }
 
 // Status is a badge. Key chooses its icon and colour.
 type Status struct{ Key, Label string }
 
-// Tile is one count, linked to the list of what it counts.
+// Tile is a box that shows a count, and links to the list of the counted records.
 type Tile struct {
 	Status
 	Count, Note, Href string
 	Active            bool
 }
 
-// The tones of a banner. Red is not among them: it is only for work that needs a person.
+// The tones of a banner. There is no red one, because red is reserved for work that needs an operator.
 const (
 	ToneInfo = "info"
 	ToneWarn = "warn"
@@ -70,7 +70,7 @@ type Result struct {
 	Text  string `json:"text,omitempty"`
 }
 
-// Panel is a heading over a table or a list. Its element has the id part-ID.
+// Panel is a table or a list with a heading. Its HTML id is "part-" followed by ID.
 type Panel struct {
 	ID, Count string
 	Title     Node
@@ -88,7 +88,7 @@ type Panel struct {
 	Pages []Link
 }
 
-// Row is one record. Key colours it like a Status.
+// Row is one row of a Panel. Key selects its colour, as in a Status.
 type Row struct {
 	ID, Key string
 	Cells   []Node
@@ -96,7 +96,7 @@ type Row struct {
 	Section string
 	// Pick is the value of the row's checkbox for bulk actions, and Name is its label for screen readers.
 	Pick, Name string
-	// Urgent marks its edge, Done dims it, and Slim keeps it on one line.
+	// Urgent highlights the row's edge, Done dims the row, and Slim keeps it on one line.
 	Urgent, Done, Slim bool
 }
 
