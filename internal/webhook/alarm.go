@@ -12,7 +12,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// A waiting message about an alarm is compared with the last one that was delivered.
+// Whether a queued message about an alarm is sent depends on how the alarm has changed since the last message.
 //
 //	the alarm                                  the message
 //	-----------------------------------------  ------------------------------------------------
@@ -20,36 +20,40 @@ import (
 //	has at least doubled, and is no crash loop is sent at once
 //	has grown, and the group has gone down     is sent at once
 //	has another count, or a new part           waits for updateAfter, or for the group's silence
-//	is as it was, or has ended before a word   is dropped
+//	is as it was, or ended before any message   is dropped
 
 // updateAfter is the delay before a message about a changed alarm, so that an outage can spread or heal first.
 const updateAfter = time.Minute
 
-// sameIncident is the time after a first page in which further failures count as the same outage. Workers that die
-// together time out one by one.
+// sameIncidentWindow is the time after a first page in which further failures count as the same outage. Workers that
+// die together time out one by one.
 const sameIncidentWindow = 30 * time.Second
 
-// afterRestore lets the workers report before a message describes their group. A restore forgets them.
+// restoreGrace is how long messages wait after a restore, so that the workers can report again before a message
+// describes their group.
 const restoreGrace = 15 * time.Second
 
-// alarmState is what a message about an alarm would say now.
+// alarmState is an alarm's current state, together with what the webhook was last told about it. Messages are composed
+// from it.
 type alarmState struct {
 	*notify.Alarm
 
 	group  string
 	health health.Group
-	// trouble is zero if the alarm has ended.
+	// problem is the alarm's current problem. It is zero if the alarm has ended.
 	problem health.Problem
-	// delivery is the waiting message.
+	// delivery is the queued message.
 	delivery *state.Delivery
-	// told is the count in the last message about this alarm, or 0. The next two fields are also those of that message.
+	// lastSentCount is the count in the last message about this alarm, or 0. The next two fields also describe earlier
+	// messages.
 	lastSentCount int
 	wasDegraded   bool
 	firstSentAt   time.Time
-	// view is the state that the message describes, and toldThrough the ledger entry of the last message, or 0.
+	// view is the state that the message describes, and lastSentEntry the ledger entry that the last message described,
+	// or 0.
 	view          *state.State
 	lastSentEntry uint64
-	// mayHaveArrived is true if an attempt of the waiting message may have arrived without an answer.
+	// mayHaveArrived is true if an earlier attempt got no response, so that the receiver may already have the message.
 	mayHaveArrived bool
 	// escalated is true while PagerDuty's second alert is open. mayHaveEscalated is true if that alert may be open
 	// without a record, as after a failover during the call that opened it.
@@ -66,7 +70,7 @@ func alarmStateOf(v *state.State, d *state.Delivery, alarmKey state.AlarmKey, no
 	last := v.Deliveries.MessageAbout(d.WebhookID, alarmKey, state.DeliveryDelivered)
 	a.escalated = d.Escalated || last != nil && last.Escalated
 	a.mayHaveEscalated = last == nil && d.EventType == a.Ended || last != nil && last.Degraded && cutOff
-	// The end of an earlier alarm may not have been sent.
+	// Ignore the last message if it was about an earlier alarm whose end was never sent.
 	if last != nil && a.problem.Since.Before(last.FinishedAt) {
 		a.lastSentCount = last.Told
 		a.lastSentEntry = last.ToldThrough
@@ -78,8 +82,8 @@ func alarmStateOf(v *state.State, d *state.Delivery, alarmKey state.AlarmKey, no
 
 func (a *alarmState) isUpdate() bool { return a != nil && a.problem.Count > 0 && a.lastSentCount > 0 }
 
-// news returns a few of the subscriptions or workers that have joined the alarm since the last message. It is empty for
-// a first message.
+// newNames returns a few of the subscriptions or workers that have joined the alarm since the last message. It is empty
+// for a first message.
 func (a *alarmState) newNames() []string {
 	if !a.isUpdate() || a.lastSentEntry == 0 {
 		return nil
@@ -115,7 +119,7 @@ func (a *alarmState) resolvesSecondIncident() bool {
 	return (a.escalated || a.mayHaveEscalated) && !a.needsSecondIncident()
 }
 
-// fillIn records what a message has said, for the comparison with the next one.
+// recordSent records in r what the message has said, so that the next one can be compared with it.
 func (a *alarmState) recordSent(r *notify.AttemptResult, w *state.Webhook) {
 	r.Told = a.problem.Count
 	r.ToldThrough = a.view.Number
@@ -123,12 +127,12 @@ func (a *alarmState) recordSent(r *notify.AttemptResult, w *state.Webhook) {
 	if a.lastSentCount == 0 {
 		r.FirstToldAt = a.now.UTC()
 	}
-	// If the rest of the group has only just stopped, its alarm is still to come.
+	// A group that has only just gone down still counts as degraded, because the alarm for that is yet to come.
 	r.Degraded = r.Told > 0 && (a.health.Level == health.Degraded || a.wasDegraded && !a.hasGoneDown())
 	r.Escalated = w.Format == state.FormatPagerDuty && a.needsSecondIncident()
 }
 
-// notBefore returns when the waiting message may be sent, whatever its schedule.
+// notBefore returns the earliest time at which the queued message may be sent, regardless of its retry schedule.
 func (a *alarmState) notBefore(v *state.State) (due time.Time) {
 	if v.Terms.FollowsRestore() {
 		due = v.Terms.BeganAt().Add(restoreGrace)
@@ -146,7 +150,8 @@ func (a *alarmState) notBefore(v *state.State) (due time.Time) {
 	return model.Later(due, notify.SilencedUntil(v, &model.Event{Data: model.EventData{Group: a.group}}))
 }
 
-// isNeedless reports whether a message would tell its readers nothing, or something that they have not asked for.
+// isRedundant reports whether a message would contain nothing new, or only something that the webhook has not
+// subscribed to.
 func (a *alarmState) isRedundant(w *state.Webhook) bool {
 	d := a.delivery
 	open := a.problem.Count

@@ -10,8 +10,8 @@ type object = map[string]any
 
 const linkLabel = "Open the dashboard"
 
-// slack returns a message for an incoming webhook. Users' text is only in fields that Slack does not format. With <
-// escaped, it cannot hold a mention or a disguised link.
+// slack encodes a message for a Slack incoming webhook. Users' text goes only into fields that Slack does not format,
+// and < is escaped, so it cannot contain a mention or a disguised link.
 func slack(_ *state.Webhook, m *message) []any {
 	escaped := strings.NewReplacer("&", "&amp;", "<", "&lt;", ">", "&gt;").Replace
 	var blocks []object
@@ -21,7 +21,7 @@ func slack(_ *state.Webhook, m *message) []any {
 		})
 	}
 	link := object{"type": "mrkdwn", "text": "<" + escaped(m.link) + "|" + linkLabel + ">", "verbatim": true}
-	// Other chats that take Slack's webhooks show only the text, and find mentions in it.
+	// Other chats with Slack-compatible webhooks show only the "text" field, and act on mentions in it.
 	const maxBytes = 2500
 	whole := cutText(escapeMentions(escaped(strings.Join(m.lines, "\n"))), maxBytes) + "\n" + escaped(m.link)
 	return []any{object{
@@ -34,6 +34,7 @@ func slack(_ *state.Webhook, m *message) []any {
 func teams(_ *state.Webhook, m *message) []any {
 	var body []object
 	for i, text := range m.lines {
+		// Teams would evaluate {{DATE()}} as a function.
 		run := object{"type": "TextRun", "text": strings.ReplaceAll(text, "{", "{\u200b")}
 		if i == 0 {
 			run["weight"] = "bolder"

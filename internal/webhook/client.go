@@ -48,7 +48,7 @@ type client struct {
 	tracer    trace.Tracer
 }
 
-// verdict is what an attempt means for its delivery and endpoint.
+// attemptOutcome is the result of one HTTP request, as it affects the delivery and its webhook.
 type attemptOutcome struct {
 	outcome string
 	success bool
@@ -57,7 +57,7 @@ type attemptOutcome struct {
 	retryAfter time.Duration
 }
 
-// secrets returns the secrets that sign at a given time, the newest first.
+// signingSecrets returns a webhook's signing secrets that are valid at a given time, the newest first.
 func signingSecrets(w *state.Webhook, at time.Time) []string {
 	if w.OldSecret != "" && at.Before(w.OldSecretUntil) {
 		return []string{w.Secret, w.OldSecret}
@@ -218,7 +218,7 @@ func failureOutcome(ctx context.Context, err error) string {
 	return OutcomeError
 }
 
-// cause replaces "context deadline exceeded" by a message that names the timeout.
+// explainTimeout replaces "context deadline exceeded" by a message that names the timeout.
 func explainTimeout(ctx context.Context, err, timeout error) error {
 	if errors.Is(ctx.Err(), context.DeadlineExceeded) {
 		return timeout

@@ -6,7 +6,8 @@
 //
 // The entry that stores an event also stores its recipients: see notify.Recipients. So no event is lost, and a webhook
 // gets none from before it existed. After its first attempt, an event becomes a delivery, with its own copy of the
-// body. This package manages endpoints and silences, makes the attempts that are due, and has the rules record them.
+// body. This package manages endpoints and silences, makes the attempts that are due, and records their results with
+// package notify.
 //
 // # Invariants
 //
@@ -15,7 +16,8 @@
 //   - An attempt is started only while this replica leads, and recorded only while it still does.
 //   - The body that is signed is the body that is sent. Without a format, it is the same on every attempt.
 //   - With a format, a message about an alarm has the state at the time of its attempt: see alarm.go.
-//   - No endpoint holds another up: each has a slot of its own, and only further ones come from a shared pool.
+//   - No endpoint delays another: each can always run one attempt, and only further concurrent attempts come from a
+//     shared pool.
 //   - No attempt reaches a refused address: the dialler checks what DNS answered, for wrapped IPv4 addresses too.
 //
 // # Failure behaviour
@@ -25,7 +27,7 @@
 // unavailable, finished attempts wait to be recorded. At the queue's limit, the least urgent event becomes a dead
 // delivery (queue_full), which can be retried by hand. A disabled endpoint keeps its queue until it is enabled again.
 //
-// The events of one orphan or alarm arrive in order: see turn.go. Among other events, alarms and crashes go first,
+// The events of one orphan or alarm arrive in order: see scheduler.go. Among other events, alarms and crashes go first,
 // several attempts are under way at a time, and retries come later than their successors.
 //
 // # What it does not do

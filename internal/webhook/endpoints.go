@@ -15,7 +15,7 @@ import (
 
 const (
 	defaultEventTypes = "orphan.*"
-	// peoplesEventTypes is the default of a webhook with a format.
+	// defaultMessageEventTypes is the default event filter of a webhook with a format, such as Slack.
 	defaultMessageEventTypes = state.AllAlarms
 	// redacted replaces a header's value in responses. If a client sends it back, the stored value stays.
 	redacted = "[redacted]"
@@ -24,7 +24,7 @@ const (
 // Ledger stores the webhooks, silences and deliveries. The coordinator implements it.
 type Ledger interface {
 	View() *state.State
-	// Watch is View, with a channel that is closed when there is a newer one.
+	// Watch is like View, and also returns a channel that is closed when the state changes.
 	Watch() (*state.State, <-chan struct{})
 	// Change makes a change, and returns once that is stored.
 	Change(ctx context.Context, change func(*state.Draft) error) error
@@ -41,9 +41,10 @@ type Webhooks struct {
 	log     *slog.Logger
 	client  *client
 	pending *pendingIndex
-	// probes is true with the default schedule. A user's own schedule says when a failing endpoint is called.
+	// probes is true if failing endpoints are probed between retries. That is done only with the default retry
+	// schedule.
 	probes bool
-	// team has the groups that the caller may see. For sets it.
+	// team limits the groups that the caller may see. The method For sets it.
 	team model.Team
 }
 
@@ -58,7 +59,7 @@ func New(l Ledger, opts Options) *Webhooks {
 	}
 }
 
-// Sending returns the settings that the rules need for deliveries.
+// NotifySettings returns the delivery settings for package notify.
 func (o Options) NotifySettings() notify.Settings {
 	o = o.withDefaults()
 	return notify.Settings{
@@ -123,8 +124,8 @@ func (e *Webhooks) Get(id string) (Webhook, error) {
 	return e.view(w), nil
 }
 
-// Failing counts the endpoints whose newest attempt failed, or that the service has disabled. It leaves out the broken
-// ones, which have an alarm.
+// Failing counts the endpoints whose last attempt failed, or that the service has disabled. It omits those that already
+// have an alarm of their own.
 func (e *Webhooks) Failing() (n int) {
 	for _, w := range e.ledger.View().Webhooks.All() {
 		if w.InUse() && (!w.Enabled || !w.FailingSince.IsZero()) && !w.Broken() && e.owns(w) {
@@ -215,6 +216,7 @@ func patch(w *state.Webhook, req *Patch, now time.Time, f *fieldErrors) {
 	if req.EventTypes != nil {
 		w.EventTypes = checkEventTypes(*req.EventTypes, f)
 	}
+	// The URL is secret only while the webhook has a format.
 	if req.Format != nil && state.Format(*req.Format) != w.Format {
 		f.add("/format", "cannot be changed; register another webhook")
 	}

@@ -15,15 +15,15 @@ import (
 // Format is a kind of receiver, such as a chat, that gets messages instead of the JSON events.
 type Format struct {
 	Name state.Format
-	// Label names it for people.
+	// Label is the display name.
 	Label string
-	// pause follows each call, so that the webhook keeps to its service's rate limit.
+	// pause is the minimum time between two calls, which keeps the webhook within its service's rate limit.
 	pause time.Duration
-	// reminds is false if the receiver has its own reminders, or gets no alarms.
+	// sendsReminders is false if the receiver has its own reminders, or gets no alarms.
 	sendsReminders bool
 	// encode returns the bodies of one message. A nil body is a GET.
 	encode func(*state.Webhook, *message) []any
-	// check may be nil.
+	// check validates the fields that the format needs. It may be nil.
 	check func(*state.Webhook, *fieldErrors)
 }
 
@@ -31,7 +31,7 @@ type Format struct {
 func Formats() []Format {
 	return []Format{
 		{state.FormatSlack, "Slack", time.Second, true, slack, nil},
-		// A workflow accepts more, but posts only 25 messages in five minutes.
+		// A Teams workflow accepts more calls, but posts only 25 messages in five minutes.
 		{state.FormatTeams, "Teams", 12 * time.Second, true, teams, nil},
 		{state.FormatPagerDuty, "PagerDuty", time.Second / 2, false, pagerDuty, checkPagerDuty},
 		{state.FormatTemplate, "Another service, with a JSON template", time.Second, true, fillTemplate, checkTemplate},
@@ -39,7 +39,7 @@ func Formats() []Format {
 	}
 }
 
-// FormatNames lists the formats for a sentence.
+// FormatNames returns the formats' names as a phrase, for help and error messages.
 func FormatNames() string {
 	var names []string
 	for _, f := range Formats() {
@@ -48,7 +48,7 @@ func FormatNames() string {
 	return strings.Join(names[:len(names)-1], ", ") + " or " + names[len(names)-1]
 }
 
-// formatOf returns the zero value for a name that this version does not know.
+// formatOf looks up a format by name. It returns the zero value for an unknown one.
 func formatOf(name state.Format) Format {
 	all := Formats()
 	if i := slices.IndexFunc(all, func(f Format) bool { return f.Name == name }); i >= 0 {
@@ -57,15 +57,15 @@ func formatOf(name state.Format) Format {
 	return Format{}
 }
 
-// composed has the request bodies of one attempt, in order.
+// composedMessage has the request bodies of one attempt, in order.
 type composedMessage struct {
 	bodies [][]byte
-	// alarm is nil unless the message is about one.
+	// alarm is the alarm that the message is about, or nil.
 	alarm *alarmState
 	err   error
 }
 
-// compose returns the event itself, unless the webhook has a format.
+// compose builds the request bodies for a delivery. For a webhook without a format, the body is the event's JSON.
 func compose(v *state.State, w *state.Webhook, d *state.Delivery, dashboard string, now time.Time) (c composedMessage) {
 	if w.Format == "" {
 		return composedMessage{bodies: [][]byte{d.Event}}

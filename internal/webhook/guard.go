@@ -15,7 +15,7 @@ func (e *refusedError) Error() string {
 		e.addr)
 }
 
-// guard decides which IP addresses a webhook may call. It allows private and loopback addresses by default.
+// addressGuard decides which IP addresses a webhook may call. It allows private and loopback addresses by default.
 type addressGuard struct{ allow, deny []netip.Prefix }
 
 // builtinDenied returns the networks that are never legitimate receivers. Most clouds' metadata services are
@@ -51,7 +51,7 @@ func (g addressGuard) check(addr netip.Addr) error {
 	return nil
 }
 
-// control is the dialler's hook: it sees the address after DNS, right before connecting to it.
+// control is the net.Dialer.Control hook, which checks the address after DNS resolution, right before connecting.
 func (g addressGuard) control(network, address string, _ syscall.RawConn) error {
 	host, _, err := net.SplitHostPort(address)
 	if err != nil {

@@ -12,8 +12,9 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// dueIndex maps the ids of unattempted deliveries to the places of their events. It is kept outside the writer, because
-// hashing there halves the rate of registrations with 100 endpoints. It may have deliveries that were attempted since.
+// pendingIndex maps the IDs of deliveries that have had no attempt yet to the positions of their events. It is built on
+// demand rather than by the ledger's writer, where the hashing would halve the rate of registrations with 100
+// endpoints. It may still list deliveries that have been attempted since.
 type pendingIndex struct {
 	sync.Mutex
 
@@ -21,7 +22,7 @@ type pendingIndex struct {
 	epoch, through uint64
 }
 
-// indexDues updates the index to the newest state, and looks a delivery's id up in it.
+// lookUpPending updates the index to the newest state, and returns the position of a delivery's event.
 func (e *Webhooks) lookUpPending(id string) (s *state.State, place string) {
 	x := e.pending
 	x.Lock()
@@ -70,7 +71,8 @@ func (e *Webhooks) Delivery(id string) (state.Delivery, error) {
 	return *d, nil
 }
 
-// A log of deliveries consists of two lists: those that wait for their first attempt, and then the rest.
+// These prefixes of a page cursor name the two parts of a delivery log: the deliveries that await their first attempt,
+// and the rest.
 const first, rest = "1", "2"
 
 // Deliveries pages through an endpoint's log, newest first.

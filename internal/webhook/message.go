@@ -13,14 +13,15 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// message is plain text for people.
+// message is a human-readable notification, before it is encoded for a chat or paging service.
 type message struct {
 	lines []string
 	link  string
 	event *model.Event
-	// alarm is nil unless the message is about one.
+	// alarm is the alarm that the message is about, or nil.
 	alarm *alarmState
-	// The rest is for a template. status is firing or resolved for an alarm, and otherwise info.
+	// The remaining fields fill a template's placeholders. status is "firing" or "resolved" for an alarm, and otherwise
+	// "info".
 	kind                                      model.EventType
 	group, subscriptions, worker, status, key string
 }
@@ -67,7 +68,7 @@ const (
 	namesInMessage   = 3
 )
 
-// linkTo returns the page that tells most about a message. a may be nil.
+// linkTo returns the URL of the dashboard page that is most relevant to a message. a may be nil.
 func linkTo(dashboard, group string, a *alarmState) string {
 	base, _, _ := strings.Cut(dashboard, "?") // a URL copied from a browser may have a query
 	link := strings.TrimSuffix(base, "/") + "/"
@@ -129,7 +130,7 @@ func (a *alarmState) lines(names string) []string {
 	}
 }
 
-// newsLine names what has failed since the last message, or is "".
+// newsLine returns a line that names what has failed since the last message, or "".
 func (a *alarmState) newsLine() string {
 	news := state.Without(a.newNames(), []string{""})
 	if len(news) == 0 {
@@ -141,7 +142,7 @@ func (a *alarmState) newsLine() string {
 	return "New: " + joinSomeNames(news, len(news)) + "."
 }
 
-// eventLines words an event that neither raises nor ends an alarm. The second line may be empty.
+// eventLines returns the text for an event that neither raises nor ends an alarm. The second line may be empty.
 func eventLines(e *model.Event) []string {
 	sentence, cause := describeEvent(e)
 	return []string{sentence, cause}
@@ -170,7 +171,8 @@ func describeEvent(e *model.Event) (sentence, cause string) {
 	return strings.TrimSuffix(string(e.Type)+": "+about, ": ") + ".", clip(d.Reason, maxMessageDetail)
 }
 
-// subject begins a sentence with an event's subscriptions and their group, and ends it in the singular or the plural.
+// subject builds a sentence about an event's subscriptions and their group. It ends with one or many, depending on
+// their number.
 func subject(d *model.EventData, one, many string) string {
 	names := d.SubscriptionNames()
 	if len(names) > 1 {
@@ -197,7 +199,7 @@ func joinSomeNames(names []string, total int) string {
 	return strings.Join(shown, ", ")
 }
 
-// clip puts a user's text on one line of at most the given bytes.
+// clip reduces a user's text to one line of at most limit bytes.
 func clip(text string, limit int) string {
 	text = escape(text, len(text)+1)
 	if len(text) <= limit {
@@ -206,5 +208,5 @@ func clip(text string, limit int) string {
 	return cutText(text, limit-len("…")) + "…"
 }
 
-// clipName is clip for a name, which keeps its end.
+// clipName shortens a name for a message. It keeps the name's end, which usually tells two names apart.
 func clipName(name string) string { return spelling.Shorten(escape(name, len(name)+1), maxMessageName) }

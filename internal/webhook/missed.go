@@ -11,41 +11,44 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// An endpoint is up or down as a whole. While it is down, probes find out when it is back. When it has worked, or has
-// been changed, it gets the deliveries that it has missed.
+// While an endpoint is down, it is probed to find out when it is back. Once it works again, or its settings are
+// changed, the deliveries that it has missed are sent ahead of their retry schedule.
 
 // The classes of missed deliveries, in the order in which they are sent.
 const (
 	missedOpen = iota
 	missedUrgent
 	missedOther
-	// missedRejected has failed although the endpoint worked, so it must not delay new events.
+	// missedRejected is for deliveries that failed although the endpoint worked. They must not delay new events.
 	missedRejected
 	missedClasses
 )
 
 const (
-	// probeEvery leaves a margin, so that less than a minute lies between two attempts.
+	// probeEvery is the interval between probes. It is a little under a minute, so that a recovery is noticed within
+	// one.
 	probeEvery = 55 * time.Second
-	// listEvery limits how often all waiting deliveries are read.
+	// listEvery limits how often the list of missed deliveries is rebuilt.
 	listEvery = time.Second
 )
 
-// catchUp is what the sender remembers of an endpoint's health. A new leader learns it again.
+// recoveryState tracks an endpoint's health and its missed deliveries. It is kept only in memory, so a new leader
+// rebuilds it.
 type recoveryState struct {
 	// triedAt is the start of the last attempt, and workedAt that of the last successful one.
 	triedAt, workedAt time.Time
 	// status is that of the last response. changedAt is the start of the last attempt that changed it to a rejection.
 	status    int
 	changedAt time.Time
-	// failedSinceList is true if the lists may lack a delivery.
+	// failedSinceList is true if an attempt has failed since the lists in missed were built, so that they may be
+	// incomplete.
 	failedSinceList bool
 	// missed has the ids of the deliveries that get an extra attempt, by class.
 	missed [missedClasses][]string
-	// listedAt is when the lists were made, and listedFor the goodAt of that time. At listAgainAt, which may be zero,
-	// another delivery may have an extra attempt.
+	// listedAt is when the lists in missed were built, and listedFor is what goodAt returned then. listAgainAt, if set,
+	// is when they should be rebuilt.
 	listedAt, listedFor, listAgainAt time.Time
-	// toProbe has the ids that are left of this round of probes.
+	// toProbe has the IDs of the deliveries that remain to be tried in this round of probes.
 	toProbe []string
 }
 
@@ -68,7 +71,7 @@ func isClientError(status int) bool {
 	return status >= http.StatusBadRequest && status < http.StatusInternalServerError && !isBusy(status)
 }
 
-// isBusy reports whether a 4xx status is about the receiver's load instead of the event.
+// isBusy reports whether a 4xx status means that the receiver is overloaded, rather than that it rejects the event.
 func isBusy(status int) bool {
 	return status == http.StatusRequestTimeout || status == http.StatusTooManyRequests
 }
@@ -85,7 +88,7 @@ func (c *scheduler) goodAt() time.Time {
 
 func triedAt(d *state.Delivery) time.Time { return model.Later(d.CreatedAt, d.LastAttempt().At) }
 
-// waitsForRetry is false for a delivery that is due, and for a reminder whose time has not come.
+// waitsForRetry reports whether a delivery has failed and is waiting for its next scheduled attempt.
 func (c *scheduler) waitsForRetry(d *state.Delivery) bool {
 	return d != nil && d.NextAttemptAt.After(c.now) && (!d.Reminder || d.AttemptCount > 0)
 }
@@ -106,8 +109,8 @@ func (c *scheduler) classOf(d *state.Delivery) int {
 	return missedOther
 }
 
-// listMissed rebuilds the lists of missed deliveries, if the webhook has worked since the last time, and they are used
-// up or incomplete.
+// listMissed rebuilds the lists of missed deliveries if they are empty or incomplete, and the webhook has worked since
+// they were built.
 func (c *scheduler) listMissed() {
 	usedUp := !slices.ContainsFunc(c.missed[:], func(ids []string) bool { return len(ids) > 0 })
 	worked := c.goodAt().After(c.listedFor) && (usedUp || c.failedSinceList)
@@ -165,8 +168,8 @@ func (c *scheduler) nextMissed(class int) *sendStep {
 	return nil
 }
 
-// nextProbe tries the most urgent delivery. If that fails, it also tries the one that has waited longest, because the
-// first may fail for a reason of its own.
+// nextProbe returns the delivery with which to probe a failing endpoint: first the most urgent one, and then the
+// oldest, in case the first fails for a reason of its own.
 func (c *scheduler) nextProbe() *sendStep {
 	if !c.probes || len(c.busy) > 0 || c.v.Deliveries.Count(c.w.ID, state.DeliveryPending) == 0 {
 		return nil

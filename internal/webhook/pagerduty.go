@@ -10,10 +10,11 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// pagerDuty returns events for the Events API v2. A group has one alert for each kind of alarm, so that an outage pages
-// once. The present state decides what is sent. So a late retry neither reopens an alert nor resolves a later one.
+// pagerDuty encodes a message as events for PagerDuty's Events API v2. A group has one alert for each kind of alarm, so
+// that an outage pages once. The events reflect the current state, so a late retry neither reopens an alert nor
+// resolves a later one.
 //
-// An acknowledged alert does not page again. So a group that goes from degraded to down gets a second one.
+// An acknowledged alert does not page again, so a group that goes from degraded to down gets a second alert.
 func pagerDuty(w *state.Webhook, m *message) (events []any) {
 	e := m.event
 	alarm := m.alarm
@@ -67,7 +68,7 @@ func resolve(w *state.Webhook, key string) object {
 	return object{"routing_key": w.RoutingKey, "event_action": "resolve", "dedup_key": key}
 }
 
-// routingKeyLength is that of PagerDuty's integration keys.
+// routingKeyLength is the length of a PagerDuty integration key.
 const routingKeyLength = 32
 
 func checkPagerDuty(w *state.Webhook, f *fieldErrors) {

@@ -47,7 +47,7 @@ func (e *Webhooks) ping(ctx context.Context, id string) attemptResult {
 	return end
 }
 
-// changeAsService changes a webhook's record on the service's own behalf.
+// changeAsService changes a webhook's record for the service itself, so without validation or an audit record.
 func (e *Webhooks) changeAsService(ctx context.Context, id string, change func(*state.Webhook, time.Time)) error {
 	return e.ledger.Change(ctx, func(d *state.Draft) error {
 		old, err := e.find(&d.State, id)

@@ -12,11 +12,11 @@ import (
 	"golang.org/x/net/http/httpguts"
 )
 
-// Direct lists the hosts that are called without the proxy, as NO_PROXY does. Go's own matcher would also exempt
+// NoProxyList lists the hosts that are called without the proxy, as NO_PROXY does. Go's own matcher would also exempt
 // loopback addresses, for which a proxy may be the only filter.
 type NoProxyList []string
 
-// ParseDirect reads domains, addresses and networks. The first two may have a port.
+// ParseNoProxy parses a list of domains, IP addresses and networks. Domains and addresses may have a port.
 func ParseNoProxy(text string) (list NoProxyList, _ error) {
 	for entry := range strings.FieldsSeq(strings.ReplaceAll(strings.ToLower(text), ",", " ")) {
 		_, err := netip.ParsePrefix(entry)

@@ -11,37 +11,37 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// reason is why a delivery is sent now.
+// attemptReason is why a delivery is sent now.
 type attemptReason int
 
 const (
 	scheduled attemptReason = iota
-	// extra is an early attempt at an endpoint that works.
+	// extra is an attempt ahead of the retry schedule, because the endpoint works again.
 	extra
-	// probe is an early attempt that finds out whether an endpoint works again.
+	// probe is an attempt ahead of the retry schedule, to find out whether a failing endpoint has recovered.
 	probe
 )
 
 const (
-	// extraEvery limits the extra attempts of one delivery.
+	// extraEvery is the minimum time between two extra attempts of one delivery.
 	extraEvery = time.Minute
 	// overtakeAfter is how long a receiver must keep rejecting an event before a later one about the same orphan or
 	// alarm may pass it.
 	overtakeAfter = 20 * time.Second
-	// maxPassed bounds the search past the deliveries that are under way, or wait for one that is.
+	// maxPassed limits how many running or blocked deliveries the scheduler skips while it looks for the next one.
 	maxPassed = 4 * MaxConcurrency
-	// freshFor is how long a rejection counts as the receiver's present behaviour.
+	// rejectionFreshFor is how long a rejection counts as evidence of the receiver's current behaviour.
 	rejectionFreshFor = 2 * time.Second
 )
 
-// turn is the sender's next step for a webhook: an attempt of a delivery, or a delay of it.
+// sendStep is the sender's next step for a webhook: to attempt a delivery, or to postpone it.
 type sendStep struct {
 	*state.Delivery
 
 	reason attemptReason
 	// holdUntil is set if the delivery is not sent now, but must wait for an earlier one.
 	holdUntil time.Time
-	// overtaken has the ids of the earlier deliveries that it passes.
+	// overtaken has the IDs of the earlier deliveries that this one overtakes.
 	overtaken []string
 }
 
@@ -54,7 +54,7 @@ type scheduler struct {
 	now time.Time
 	// pausedUntil is when the endpoint may be called again.
 	pausedUntil time.Time
-	// probes is true with the default schedule.
+	// probes is true if a failing endpoint is probed, which is done only with the default retry schedule.
 	probes bool
 	// wait is how long the sender may sleep if there is nothing to do now.
 	wait time.Duration
@@ -62,7 +62,8 @@ type scheduler struct {
 	skipped map[string]int
 }
 
-// next returns the first of these that is due: what an operator waits for, alarms, crashes, and then the oldest.
+// next returns the next step that is due, or nil. Deliveries that an operator has requested come first, then alarms,
+// then crashes, and then the oldest.
 func (c *scheduler) next() *sendStep {
 	for d := range c.v.Deliveries.ManualRetries(c.w.ID) {
 		if !c.busy[d.ID] && (c.w.Enabled || d.Test) {
@@ -93,21 +94,21 @@ func (c *scheduler) next() *sendStep {
 	return nil
 }
 
-// waitFor reports whether a time is still to come, and then has the sender wake up at that time.
+// waitFor reports whether at is in the future. If so, it makes the sender wake up at that time.
 func (c *scheduler) waitFor(at time.Time) (mustWait bool) {
 	c.wakeAt(at)
 	return at.After(c.now)
 }
 
-// wakeAt has the sender look for work again at a time, unless that has passed.
+// wakeAt makes the sender look for work again at the given time, unless that has passed.
 func (c *scheduler) wakeAt(at time.Time) {
 	if at.After(c.now) {
 		c.wait = min(c.wait, at.Sub(c.now))
 	}
 }
 
-// nextOf returns the turn that has been due longest, among some unsent events and the retries of some ranks. It leaves
-// the messages about alarms to nextMessage.
+// nextOf returns the step that has been due longest, among the given unsent events and the retries of the given ranks.
+// It skips messages about alarms, which nextMessage handles.
 func (c *scheduler) nextOf(unsent iter.Seq[string], ranks ...state.Rank) (next *sendStep) {
 	var due time.Time
 	passed := 0
@@ -138,8 +139,8 @@ func (c *scheduler) nextOf(unsent iter.Seq[string], ranks ...state.Rank) (next *
 	return next
 }
 
-// inOrder returns a delivery's turn, or that of an earlier one which must arrive first. It returns nil while one of
-// them is under way.
+// inOrder returns the step for d, or for an earlier delivery that must arrive first. It returns nil while one of them
+// is being sent.
 func (c *scheduler) inOrder(d *state.Delivery, why attemptReason) *sendStep {
 	const maxSkipped = 8 // so that a long queue about one orphan costs little
 	if c.busy[d.ID] || c.isBeingOvertaken(d) || c.skipped[d.OrderKey] >= maxSkipped {
@@ -181,7 +182,7 @@ func (c *scheduler) isBeingOvertaken(d *state.Delivery) bool {
 	return false
 }
 
-// triedAgainAt returns when to retry a delivery for which a later one is waiting.
+// retryBlockerAt returns when to retry a delivery for which a later one is waiting.
 func (c *scheduler) retryBlockerAt(d *state.Delivery) time.Time {
 	switch {
 	case c.hasMissed(d):
@@ -196,8 +197,8 @@ func (c *scheduler) extraAllowedAt(d *state.Delivery) time.Time {
 	return model.Later(d.ExtraAt.Add(extraEvery), c.retryAfterOf(d))
 }
 
-// askedFor returns the time that the receiver's Retry-After has set for a delivery, or an earlier one. A new URL ends
-// the webhook's pause, and with it each delivery's.
+// retryAfterOf returns the time before which the receiver's Retry-After forbids another attempt of d. Changing the
+// webhook's URL lifts that.
 func (c *scheduler) retryAfterOf(d *state.Delivery) time.Time {
 	last := d.LastAttempt()
 	return model.Earlier(last.At.Add(last.RetryAfter), model.Later(last.At, c.w.PausedUntil))
@@ -215,9 +216,9 @@ func (c *scheduler) isRejected(d *state.Delivery) bool {
 	return n > 1 && c.workedAt.After(d.Attempts[n-2].At)
 }
 
-// obstacle returns the earlier delivery for which d must wait, or nil. It may pass those that the receiver keeps
-// rejecting. The last of them must have been rejected just now, because an outage can look the same, and may have
-// ended. The same rule has applied to that attempt, so the freshness carries through the whole chain.
+// blockingDelivery returns the earlier delivery for which d must wait, or nil. d may overtake deliveries that the
+// receiver keeps rejecting, but only if the last of them was rejected just now, because an outage can look the same and
+// may have ended. That attempt was subject to the same rule, so the whole chain is covered.
 func (c *scheduler) blockingDelivery(d *state.Delivery, earlier []*state.Delivery, complete bool) *state.Delivery {
 	if len(earlier) == 0 {
 		return nil

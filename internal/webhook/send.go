@@ -22,10 +22,10 @@ const maxSleep, minSleep = time.Minute, 100 * time.Microsecond
 // Attempts are rate-limited, so that one event for a hundred webhooks leaves CPU time for the workers' requests.
 const attemptsPerSecond, attemptsAtOnce = 1000, 4
 
-// widerAttempts bounds the attempts that all webhooks together make beyond the default concurrency.
+// maxExtraAttempts limits the attempts that all webhooks together run beyond their default concurrency.
 const maxExtraAttempts = 4 * MaxConcurrency
 
-// sender starts attempts. All its state belongs to one goroutine.
+// sender schedules and starts delivery attempts. All its state belongs to one goroutine.
 type sender struct {
 	e         *Webhooks
 	done      chan attemptResult
@@ -36,13 +36,13 @@ type sender struct {
 	pace                 *rate.Limiter
 }
 
-// endpoint is what the sender remembers of a webhook.
+// endpointState is the sender's in-memory state for one webhook.
 type endpointState struct {
 	recoveryState
 
 	// busy has the ids of the deliveries that are being sent.
 	busy map[string]bool
-	// overtaking has, for a delivery under way, the ids of the earlier ones that it passes.
+	// overtaking maps each running delivery to the IDs of the earlier deliveries that it overtakes.
 	overtaking map[string][]string
 	// pacedUntil is when its format's rate limit allows the next call. A Retry-After is in the webhook's record.
 	pacedUntil time.Time
@@ -148,7 +148,7 @@ func (s *sender) hasRoom(w *state.Webhook) bool {
 	return s.wider < maxExtraAttempts
 }
 
-// pool returns the counter that an attempt counts against, given how many others its webhook is running.
+// counterFor returns the concurrency counter for a new attempt, given how many others its webhook is running.
 func (s *sender) counterFor(others int) *int {
 	switch {
 	case others == 0:
@@ -172,7 +172,7 @@ func (s *sender) attempt(ctx context.Context, chosenIn *state.State, w *state.We
 	}
 	stored := chosenIn.Deliveries.Get(t.ID)
 	time.AfterFunc(s.pace.Reserve().Delay(), func() {
-		// The term may have ended during the wait, or the delivery or its endpoint changed.
+		// Check again after the wait: the term may have ended, or the delivery or its webhook may have changed.
 		v := s.e.ledger.View()
 		current := v.Webhooks.Get(w.ID)
 		_, leads := s.e.opts.Elector.Fence()

@@ -40,7 +40,7 @@ func secretKey(secret string) ([]byte, error) {
 	return key, nil
 }
 
-// sign is one signature of Standard Webhooks: HMAC-SHA256 over `id.timestamp.body`.
+// sign returns a Standard Webhooks signature: HMAC-SHA256 over `id.timestamp.body`.
 func sign(secret, id string, at time.Time, body []byte) (string, error) {
 	key, err := secretKey(secret)
 	if err != nil {

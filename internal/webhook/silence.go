@@ -31,7 +31,7 @@ const (
 	maxSubscription = 512
 )
 
-// CreateSilence begins a silence: events that happen after it returned are silenced.
+// CreateSilence creates a silence. Events that happen after it has returned are silenced.
 func (e *Webhooks) CreateSilence(ctx context.Context, req SilenceCreate) (state.Silence, error) {
 	now := e.opts.Now()
 	var f fieldErrors
@@ -63,7 +63,7 @@ func (e *Webhooks) Silences() []state.Silence {
 	return list
 }
 
-// ActiveSilences returns the silences that are in force, the oldest first.
+// ActiveSilences returns the silences that have not ended, the oldest first.
 func (e *Webhooks) ActiveSilences() []state.Silence {
 	var list []state.Silence
 	for _, s := range e.ledger.View().Silences.All() {

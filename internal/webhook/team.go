@@ -9,21 +9,22 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// For narrows the endpoints, deliveries and silences to those of a team.
+// For returns a copy of e that sees only a team's webhooks, deliveries and silences.
 func (e *Webhooks) For(team model.Team) *Webhooks {
 	narrowed := *e
 	narrowed.team = team
 	return &narrowed
 }
 
-// owns is false for a webhook that the service's admin has registered, even for the team's groups. A team could
-// otherwise change its URL, and receive its secret headers.
+// owns reports whether a webhook belongs to the caller's team. One that the service's admin has registered does not,
+// even for the team's groups, because the team could change its URL and receive its secret headers.
 func (e *Webhooks) owns(w *state.Webhook) bool {
 	other := func(group string) bool { return !e.team.Has(group) }
 	return !e.team.Restricted() || w.Owner() != "" && !slices.ContainsFunc(w.Groups, other)
 }
 
-// bind makes a new or changed webhook the team's. For a team, "all groups" means all of its own.
+// assignToTeam makes the caller's team the owner of a new or changed webhook. For a team, "all groups" means all of its
+// own.
 func (e *Webhooks) assignToTeam(w *state.Webhook) error {
 	if !e.team.Restricted() {
 		return nil

@@ -15,7 +15,7 @@ import (
 
 const maxTemplateBytes = 8 << 10
 
-// placeholder can match only inside a string, because JSON has no {{ elsewhere.
+// placeholder matches a {{name}} in a template. It can match only inside a string, because JSON has no {{ elsewhere.
 var placeholder = regexp.MustCompile(`\{\{([^{}"]*)\}\}`)
 
 // placeholders returns the value of each placeholder.
@@ -33,7 +33,7 @@ func placeholders(m *message) map[string]string {
 	}
 }
 
-// defuse puts a zero-width space into what a chat would take for a mention or a disguised link.
+// escapeMentions inserts a zero-width space into text that a chat would treat as a mention or a disguised link.
 func escapeMentions(text string) string {
 	return strings.NewReplacer("@", "@\u200b", "<", "<\u200b", "](", "]\u200b(").Replace(text)
 }
@@ -49,6 +49,7 @@ func fillTemplate(w *state.Webhook, m *message) []any {
 	}
 	isKey := func(found string) bool { return placeholderName(found) == "key" }
 	if m.kind == model.EventWebhookTest && slices.ContainsFunc(placeholder.FindAllString(w.Template, -1), isKey) {
+		// A test message fires and resolves, because paging services know no other status.
 		return []any{fill(statusFiring), fill(statusResolved)}
 	}
 	return []any{fill(m.status)}

@@ -29,8 +29,8 @@ func (c *client) beginAttempt(ctx context.Context, receiver string, d *state.Del
 		trace.WithAttributes(serverAttributes(receiver)...))
 }
 
-// server returns a receiver's attributes for a span. It omits the credentials, the path and the query, because each may
-// be a secret.
+// serverAttributes returns a receiver's attributes for a span. It omits the credentials, the path and the query,
+// because each may be a secret.
 func serverAttributes(receiver string) []attribute.KeyValue {
 	u, err := url.Parse(receiver)
 	if err != nil {

@@ -30,7 +30,7 @@ const (
 	lookupTimeout       = 2 * time.Second
 )
 
-// fields collects what is wrong with a request.
+// fieldErrors collects the validation errors of a request.
 type fieldErrors []model.FieldError
 
 func (f *fieldErrors) add(pointer, format string, args ...any) {
@@ -44,7 +44,7 @@ func (f fieldErrors) err() error {
 	return &model.InvalidError{Fields: f}
 }
 
-// addresses checks which URLs a webhook may have.
+// urlChecker checks which URLs a webhook may have.
 type urlChecker struct {
 	guard    addressGuard
 	resolver Resolver

@@ -16,7 +16,7 @@ var ErrWebhookDisabled = errors.New("webhook is disabled")
 
 // Registration is a request for a new webhook.
 type Registration struct {
-	// URL is http or https. Credentials in it are used and never shown again.
+	// URL is the receiver's http or https URL. Credentials in it are used, but never shown again.
 	URL string
 	// EventTypes are event types, or patterns such as `orphan.*`, which is the default.
 	EventTypes []string
@@ -28,13 +28,13 @@ type Registration struct {
 	Description string
 	// Secret is `whsec_` followed by 24 to 64 bytes in base64. If it is "", one is generated.
 	Secret string
-	// Format is one of Formats, or "" for the events themselves. Only pagerduty has a RoutingKey. A Template implies
-	// its format.
+	// Format is one of Formats, or "" to send the events as JSON. RoutingKey is only for pagerduty. Setting Template
+	// implies the template format.
 	Format, RoutingKey, Template string
 	// RemindEvery and Concurrency are as in state.Webhook.
 	RemindEvery time.Duration
 	Concurrency int
-	// Disabled registers without delivering yet.
+	// Disabled creates the webhook in the disabled state.
 	Disabled bool
 }
 
@@ -53,7 +53,7 @@ type Patch struct {
 	Concurrency                  *int
 }
 
-// RotateSecret asks for a new secret.
+// RotateSecret is a request to replace a webhook's signing secret.
 type RotateSecret struct {
 	// Secret is as in Registration. If it is "", one is generated.
 	Secret string
@@ -84,7 +84,7 @@ type Webhook struct {
 	DisabledAt     time.Time
 	CreatedAt      time.Time
 	UpdatedAt      time.Time
-	// BrokenSince is set while it has the alarm webhook.broken, and PausedUntil during a Retry-After.
+	// BrokenSince is set while the webhook has the alarm webhook.broken, and PausedUntil during a Retry-After.
 	BrokenSince, PausedUntil time.Time
 	// Secret is set only in the results of Create and RotateSecret.
 	Secret string
@@ -114,7 +114,8 @@ type DeliveriesRequest struct {
 	Status string
 }
 
-// shownURL hides a webhook's password. With a format, it hides all but the host.
+// shownURL returns a webhook's URL without its password. With a format, it hides everything but the host, because such
+// URLs are secrets.
 func shownURL(w *state.Webhook) string {
 	u, err := url.Parse(w.URL)
 	if err != nil || w.Format != "" {
@@ -123,7 +124,8 @@ func shownURL(w *state.Webhook) string {
 	return u.Redacted()
 }
 
-// maskedURL also hides the other places where receivers take a key: the query, and a user without a password.
+// maskedURL is like shownURL, and also hides the other places where receivers take a key: the query, and a user without
+// a password.
 func maskedURL(w *state.Webhook) string {
 	u, err := url.Parse(w.URL)
 	if err != nil || w.Format != "" {
@@ -138,7 +140,7 @@ func maskedURL(w *state.Webhook) string {
 	return u.Redacted()
 }
 
-// changesURL is false for a URL that is sent back as it was shown.
+// changesURL reports whether a patch changes the URL. Sending back the redacted URL is no change.
 func changesURL(w *state.Webhook, req *Patch) bool {
 	return req.URL != nil && *req.URL != shownURL(w) && *req.URL != maskedURL(w)
 }
