@@ -57,7 +57,7 @@ func (r *Receiver) ReceiveAssignment(_ context.Context, a model.Assignment) erro
 	return r.take(received{assignment: &a})
 }
 
-// ReceiveRefusal ignores the call, because the core of all adapters makes it.
+// ReceiveMessageError ignores the call, because the core of all adapters makes it.
 func (r *Receiver) ReceiveMessageError(context.Context, model.MessageError) {}
 
 // BusUp records the call.
