@@ -532,7 +532,7 @@ paths:
       x-coordsvc-audit: workload.put
       summary: Declare what should run
       description: |
-        Replaces the group's declaration. An omitted setting gets its default. If no worker serves a declared
+        This replaces the group's workload, so an omitted setting returns to its default. If no worker runs a declared
         subscription for `alert_after_seconds`, the service emits `subscription.unserved`.
       parameters:
         - name: dry_run
@@ -550,7 +550,7 @@ paths:
                 value: {subscriptions: ['invoices-{0..15}', stock], alert_after_seconds: 60}
       responses:
         '200':
-          description: The workload, with `changes`. Its counts can lag briefly.
+          description: The workload, with `changes`. Its counts may be a moment behind.
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Workload'}
@@ -614,18 +614,20 @@ paths:
       x-coordsvc-strict: true
       x-coordsvc-scopes: [viewer, worker]
       x-coordsvc-binding: {covers: peers, group: path.group}
-      summary: Judge a rollout
+      summary: Get the verdict on a rollout
       description: |
-        It compares the values of the label `version` among the workers that send `can_serve`. In a group without any,
-        it compares the workers that choose their own work. Their `verdict` is never `failing`, and it is `complete` only
-        when no old worker is left. `judgement` has the verdict without those two restrictions.
+        The service compares the values of the label `version` among the group's placed workers, or among its watched
+        workers if it has no placed ones.
+
+        For watched work, `verdict` is never `failing`, and is `complete` only when no old worker is left. Read
+        `judgement` for the verdict without those two restrictions.
       parameters:
         - name: version
           in: query
-          description: >-
-            The version to judge. The default is that of the group's rollout, or else the one whose workers started last.
-            A pipeline should name its version,
-            or it can read `complete` before the first new worker has joined.
+          description: |
+            The version to report on. The default is that of the group's rollout, or else the one whose workers started
+            last. A pipeline should name its version, because it could otherwise read `complete` before the first new
+            worker has joined.
           schema: {type: string}
           example: v2
       responses:
@@ -662,10 +664,12 @@ paths:
       x-coordsvc-scopes: [viewer, worker]
       x-coordsvc-binding: {covers: peers, group: path.group}
       summary: List a group's rollouts
-      description: The service keeps the last 20 for 90 days. A group's first version has none.
+      description: |
+        The service keeps a group's last 20 rollouts for 90 days. The first version that a group runs does not count as
+        a rollout.
       responses:
         '200':
-          description: The newest first.
+          description: The rollouts, the newest first.
           content:
             application/json:
               schema: {$ref: '#/components/schemas/RolloutHistory'}
@@ -697,7 +701,9 @@ paths:
       x-coordsvc-scopes: [viewer, worker]
       x-coordsvc-binding: {covers: peers, group: path.group}
       summary: Explain a placement, or balancing
-      description: The service runs its rules again, and changes nothing. The texts are for people, and may change.
+      description: |
+        This evaluates the placement rules without changing anything. The texts are meant for people, and may change
+        between versions.
       parameters:
         - name: subscription
           in: query
@@ -742,8 +748,8 @@ paths:
       x-coordsvc-audit: subscription.pause
       summary: Pause a range or a whole group
       description: |
-        The same as pausing each subscription, but `all` keeps each pause that lasts longer. A name that the group gets
-        later is not paused. After a 503, some may be paused already: repeat the request.
+        This pauses each of the subscriptions. With `all`, an existing pause that lasts longer is kept. Subscriptions
+        that are added later are not paused. After a 503, some may be paused already, so repeat the request.
       requestBody:
         required: true
         content:
@@ -784,7 +790,8 @@ paths:
       x-coordsvc-audit: subscription.resume
       summary: Resume a range or a whole group
       description: |
-        The same as resuming each named subscription, which also forgets its bad runs. `all` only ends pauses.
+        This resumes each named subscription, and clears its record of failed and crashed runs. With `all`, it only ends
+        pauses.
       requestBody:
         required: true
         content:
@@ -825,8 +832,9 @@ paths:
       x-coordsvc-audit: subscription.retry
       summary: Retry failed subscriptions now
       description: |
-        Ends the wait after a failure, a rest after crashes, and the wait for an owner's return. The bad runs still count, so
-        an alarm ends only when a run has lasted. Subscriptions that are paused or do not wait are skipped.
+        This ends the backoff after a failure, the rest period after crashes, and the wait for an owner to return. The
+        failed runs still count, so an alarm ends only when a run has stayed healthy. Subscriptions that are paused or
+        are not waiting are skipped.
       requestBody:
         required: true
         content:
@@ -866,8 +874,8 @@ paths:
       x-coordsvc-audit: subscription.run
       summary: Run steps now
       description: |
-        Adds one step to each subscription, and leaves its schedule alone. Its `step.run_requested` is true until that step
-        has succeeded. Subscriptions that are paused or have no `step` are skipped.
+        This runs one extra step of each subscription, without changing its schedule. Its `step.run_requested` is true
+        until that step has succeeded. Subscriptions that are paused or have no `step` are skipped.
       requestBody:
         required: true
         content:
@@ -945,7 +953,7 @@ paths:
       x-coordsvc-scopes: [viewer, worker]
       x-coordsvc-binding: {covers: peers, group: path.group}
       summary: List a workload's subscriptions, with their owners
-      description: Declared and offered subscriptions, by name.
+      description: The list has the subscriptions that the workload declares or that workers offer, sorted by name.
       parameters:
         - name: condition
           in: query
@@ -982,8 +990,8 @@ paths:
       x-coordsvc-audit: member.edit
       summary: Add, change and remove members
       description: |
-        For up to 1,000 names. Removing a name that is no member does nothing. The call is not atomic: after a 503, a part
-        may be stored, so repeat it.
+        One call may have up to 1,000 names. Removing a name that is not a member does nothing. The call is not atomic:
+        after a 503, a part may have been stored, so repeat it.
       requestBody:
         required: true
         content:
@@ -1021,12 +1029,14 @@ paths:
       x-coordsvc-binding: {covers: peers, group: path.group}
       summary: Read who serves each subscription, and at what address
       description: |
-        For routers. It lists the subscriptions in the phase `serving`, and changes at most ten times a second. It is a
-        hint: the receiver of a request must check that it still has the subscription. An unknown group has no owners.
+        Use this to route requests to a subscription's owner. It lists the subscriptions in the phase `serving`, and
+        changes at most ten times a second. The map may be slightly out of date, so a worker that receives a request
+        must check that it still owns the subscription. An unknown group has no owners.
       parameters:
         - name: version
           in: query
-          description: With `wait`, the `version` of the last response, or 0. The service responds when it has another.
+          description: |
+            With `wait`, the `version` of the last response, or 0. The service responds when the version has changed.
           schema: {type: integer, format: int64, minimum: 0}
           example: 57
         - name: wait
@@ -1127,8 +1137,8 @@ paths:
       x-coordsvc-strict: true
       x-coordsvc-scopes: [viewer]
       x-coordsvc-binding: {covers: group, group: path.group}
-      summary: Read all that is needed to restore or move a group
-      description: It has the workload, members, pauses, checkpoints and schedules as of one instant.
+      summary: Export a group, to restore or move it
+      description: The export has the workload, members, pauses, checkpoints and schedules as of one instant.
       responses:
         '200':
           description: The group.
@@ -1199,9 +1209,10 @@ paths:
       x-coordsvc-audit: workload.import
       summary: Import an export, and restart its handlers
       description: |
-        It adds members and pauses, and replaces configs, checkpoints and schedules. It removes no member, and ends no pause.
-        A replaced checkpoint becomes a former value, with the cause `operator`. After an error, a part may be stored: repeat the call.
-        Declare the export's workload last, or its names may start without their checkpoints.
+        An import adds members and pauses, and replaces configs, checkpoints and schedules. It never removes a member or
+        ends a pause. A replaced checkpoint is kept as a former value, with the cause `operator`. After an error, a part
+        may have been stored, so repeat the call. Declare the export's workload only after the import, or its
+        subscriptions may start without their checkpoints.
       requestBody:
         required: true
         content:
@@ -1238,14 +1249,16 @@ paths:
       x-coordsvc-scopes: [viewer, worker]
       x-coordsvc-binding: {covers: peers, group: path.group}
       summary: List the former values of a group's checkpoints
-      description: Sorted by name. It has the newest value of each cause, which a subscription keeps for 30 days.
+      description: |
+        A former value is a checkpoint that was removed or replaced. A subscription keeps the newest one of each cause
+        for 30 days. The list is sorted by name.
       parameters:
         - {name: pattern, in: query, description: 'A name, a range or an open range.', schema: {type: string}}
         - {name: cause, in: query, description: 'Only the values with this cause.', schema: {type: string}}
-        - {name: earlier, in: query, description: 'List instead the values that a later loss has superseded.', schema: {type: boolean}}
+        - {name: earlier, in: query, description: "If true, list the older values that a later one of the same cause has superseded.", schema: {type: boolean}}
         - name: within_seconds
           in: query
-          description: Only the values that were lost so recently. With 0, all.
+          description: Only the values that were lost within this many seconds. 0 means no limit.
           schema: {type: number, format: double, minimum: 0}
         - {$ref: '#/components/parameters/Limit'}
         - {$ref: '#/components/parameters/Cursor'}
@@ -1278,9 +1291,10 @@ paths:
       x-coordsvc-scopes: [operator]
       x-coordsvc-binding: {covers: group, group: path.group}
       x-coordsvc-audit: checkpoint.undo
-      summary: Bring former values back, and restart their handlers
+      summary: Restore former checkpoint values, and restart their handlers
       description: |
-        Each value that it replaces becomes a former one, with the cause `undo`. Those are brought back only if `cause` names them.
+        Each checkpoint that this replaces is kept as a former value, with the cause `undo`. A later call restores those
+        only if its `cause` is `undo`.
       requestBody:
         required: true
         content:
@@ -1318,7 +1332,7 @@ paths:
       x-coordsvc-binding: {covers: group, group: path.group}
       x-coordsvc-audit: checkpoint.accept
       summary: Keep the restored checkpoints, and end their alarm
-      description: It ends the alarm `subscription.rewound`. No handler restarts, and the former values stay.
+      description: This ends the alarm `subscription.rewound`. No handler restarts, and the former values are kept.
       requestBody:
         required: true
         content:
@@ -1441,7 +1455,9 @@ paths:
       x-coordsvc-scopes: [viewer, worker]
       x-coordsvc-binding: {covers: peers, group: path.group}
       summary: Read a subscription, with its runs
-      description: A run is one grant to one worker. The response has the open run, if any, and the 20 that ended last.
+      description: |
+        A run is the period in which one worker owns the subscription. The response has the current run, if any, and the
+        20 that ended last.
       responses:
         '200':
           description: The subscription, with `runs`.
@@ -1467,8 +1483,9 @@ paths:
       x-coordsvc-audit: member.put
       summary: Add a member, or replace its config
       description: |
-        A member is a declared subscription with a record of its own. Workers offer it with an open range such as
-        `tenant-{..}`. Another config restarts it on the same worker. Replacing or deleting the workload keeps the members.
+        A member is a subscription that is added to a group individually, optionally with a config. Workers offer to run
+        members with an open range such as `tenant-{..}`. Changing the config restarts the member on the same worker.
+        Replacing or deleting the workload keeps the members.
       requestBody:
         content:
           application/json:
@@ -1502,10 +1519,12 @@ paths:
       x-coordsvc-binding: {covers: group, group: path.group}
       x-coordsvc-audit: member.delete
       summary: Remove a member
-      description: Its owner stops it, and its checkpoint becomes a former value, unless the workload or a worker lists it by name too.
+      description: |
+        The member's owner stops it, and its checkpoint is kept as a former value. If the workload or a worker also
+        lists the subscription by name, it keeps running.
       responses:
         '204':
-          description: The member is removed. Its handler has stopped when the subscription gets a 404.
+          description: The member is removed. Its handler has stopped once a GET of the subscription returns 404.
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
@@ -1527,8 +1546,8 @@ paths:
       x-coordsvc-audit: subscription.pause
       summary: Pause a subscription
       description: |
-        The owner must stop the subscription. The service refuses claims on it, and turns its alarm off. It does not
-        notify a worker that sends no `can_serve`. A second pause replaces the reason and the end.
+        The owner must stop the subscription. The service rejects claims on it, and raises no alarm for it. A watched
+        worker is not told about the pause. A second pause replaces the reason and the end of the first.
       requestBody:
         required: true
         content:
@@ -1567,7 +1586,9 @@ paths:
       x-coordsvc-repeatable: true
       x-coordsvc-audit: subscription.resume
       summary: Resume a subscription
-      description: Returns it to normal. Its pause, pin, rest and waits end, and the service forgets its bad runs.
+      description: |
+        This ends the subscription's pause, pin, rest period and backoff, and clears its record of failed and crashed
+        runs.
       responses:
         '200':
           description: The subscription.
@@ -1597,9 +1618,9 @@ paths:
       x-coordsvc-audit: subscription.move
       summary: Move a subscription to another worker, and keep it there
       description: |
-        The response comes when the move has begun. A staged worker prepares first. Balancing then leaves the subscription
-        alone, until it next loses its owner or you resume it. With its owner as `to`, it only stays there. If the move is
-        impossible, the request gets 409 `unmovable`.
+        The service responds when the move has begun. A staged worker prepares the subscription first. Balancing then
+        leaves the subscription alone, until it next loses its owner or you resume it. If `to` is the current owner, the
+        subscription is only pinned there. If the move is impossible, the request gets 409 `unmovable`.
       requestBody:
         required: false
         content:
@@ -1910,9 +1931,9 @@ paths:
       x-coordsvc-audit: peer.cordon
       summary: Take a worker's subscriptions away, and leave it running
       description: |
-        The worker gets nothing new, and hands over as in a drain. It keeps each subscription that no other worker
-        can safely take. The cordon outlasts a restart under the same id. It ends when you withdraw it, or the worker is forgotten.
-        A worker that chooses its own work gets 409 `not-placed`.
+        A cordoned worker gets no new subscriptions, and hands over its own as in a drain. It keeps each subscription
+        that no other worker can safely take. The cordon survives a restart under the same id, and ends when you
+        withdraw it or the worker is forgotten. For a watched worker, the request gets 409 `not-placed`.
       requestBody:
         required: false
         content:
@@ -2944,9 +2965,9 @@ paths:
       x-coordsvc-binding: {covers: peers, group: query.group, default: default}
       summary: Read an election, or wait for its next change
       description: |
-        With `wait`, the service responds when the holder changes, the term ends or the time is up. A renewal is no
-        change. To miss no change, pass the previous response's `version`. If that is outdated, the service responds at
-        once.
+        With `wait`, the service responds when the holder changes, the term ends or the time is up. A renewal does not
+        count as a change. To miss no change, pass the previous response's `version`. If that is outdated, the service
+        responds at once.
       parameters:
         - name: wait
           in: query
@@ -3209,7 +3230,7 @@ paths:
       x-coordsvc-scopes: [viewer]
       x-coordsvc-binding: {covers: group, group: query.group, narrows: true}
       summary: List groups with their counts
-      description: The groups of the summary, by name and in pages.
+      description: This lists the same groups as `GET /v1/summary`, sorted by name and in pages.
       parameters:
         - {$ref: '#/components/parameters/GroupFilter'}
         - {$ref: '#/components/parameters/Limit'}
@@ -3251,8 +3272,8 @@ paths:
       x-coordsvc-binding: {covers: peers, group: path.group}
       summary: Read a placed or watched group's settings, counts and health
       description: |
-        Unlike `GET /v1/workloads/{group}`, this also finds a group whose workers choose their own work. If nothing is
-        declared or offered there, `counts` has the subscriptions that they report or have left.
+        Unlike `GET /v1/workloads/{group}`, this also finds a group that has only watched workers. For such a group,
+        `counts` has the subscriptions that its workers report or have left.
       responses:
         '200':
           description: The workload, or the defaults.
@@ -3280,8 +3301,8 @@ paths:
       x-coordsvc-binding: {covers: peers, group: path.group}
       summary: List a placed or watched group's subscriptions
       description: |
-        The declared and offered ones come first. Those that workers have chosen follow, orphans included. If a group
-        with such workers has over 10,000 subscriptions, `total` may count only a part.
+        Declared and offered subscriptions come first, followed by the watched ones, including orphans. If a group with
+        watched workers has over 10,000 subscriptions, `total` may count only some of them.
       parameters:
         - {$ref: '#/components/parameters/Limit'}
         - {$ref: '#/components/parameters/Cursor'}
@@ -3313,8 +3334,8 @@ paths:
       x-coordsvc-binding: {covers: peers, group: path.group}
       summary: Read a placed or watched subscription, with its runs
       description: |
-        If workers choose their own work, a run lasts from the first heartbeat that names the subscription until the
-        end of the worker's drain, or until the last heartbeat that names it.
+        For watched work, a run begins with the first heartbeat that lists the subscription. It ends with the worker's
+        drain, or with the last heartbeat that lists it.
       responses:
         '200':
           description: The subscription, with `runs`.
@@ -3497,7 +3518,7 @@ paths:
       summary: List the changes that operators made
       description: |
         The newest record comes first. The service stores each record together with its changes. A request that is
-        refused or changes nothing has no record. A large request may have several.
+        rejected or changes nothing leaves no record. A large request may have several.
       parameters:
         - {$ref: '#/components/parameters/GroupFilter'}
         - name: by
@@ -3534,7 +3555,7 @@ paths:
         - {$ref: '#/components/parameters/Cursor'}
       responses:
         '200':
-          description: A page of the audit.
+          description: A page of the audit log.
           content:
             application/json:
               schema: {$ref: '#/components/schemas/AuditList'}
@@ -3957,8 +3978,8 @@ paths:
       x-coordsvc-local: true
       summary: Check that the process is alive
       description: |
-        Returns 503 if the writer has worked on one change for 10 s, not counting waits for the store. It does not check
-        the other parts. If it fails, restart the process.
+        Returns 503 if the service has spent 10 s on one change, not counting waits for the store. It does not check the
+        store or the bus. If it fails, restart the process.
       responses:
         '200':
           description: Alive.
@@ -3997,7 +4018,8 @@ paths:
       summary: Check that this replica can take traffic
       description: |
         Returns 200 while the replica can serve. It returns 503 while the replica starts or stops, and after 15 s
-        without reaching the leader. If it can tell that the leader works, that takes 3 to 5 s. `reasons` lists unavailable parts.
+        without reaching the leader. If it can tell that other replicas still reach the leader, it returns 503 after 3
+        to 5 s. `reasons` lists unavailable parts.
       parameters:
         - name: verbose
           in: query
@@ -4431,10 +4453,12 @@ components:
         pointer:
           type: string
           description: A JSON pointer (RFC 6901) into the body. For a parameter, it is a slash and the parameter's name.
-        detail: {type: string, description: 'The fault in this field.'}
+        detail: {type: string, description: "What is wrong with this field."}
     CrashDetection:
       type: object
-      description: How soon the death of the worker's process would be noticed. A machine that vanishes always takes the heartbeat timeout. A worker that is gone has none.
+      description: |
+        How soon the service would notice the death of the worker's process. The loss of a whole machine always takes
+        the heartbeat timeout. It is absent for a worker that has ended.
       required: [seconds, by, reason]
       properties:
         seconds: {type: number, format: double, description: 'The time from the death until the worker is stale.'}
@@ -4556,8 +4580,9 @@ components:
           nullable: true
           maxItems: 1000
           description: |
-            With `can_serve`, send this key if the worker can load a subscription while its owner still serves it. It names
-            those in `prepare` that are loaded, and may be empty. Never report them in `subscriptions` or `pending`.
+            With `can_serve`, send this key if the worker can load a subscription while its owner still runs it. It
+            lists the subscriptions from `prepare` that are loaded, and may be empty. Never list those in
+            `subscriptions` or `pending`.
           items: {type: string, minLength: 1, maxLength: 255}
         cannot:
           type: object
@@ -4565,8 +4590,8 @@ components:
           maxProperties: 1000
           additionalProperties: {type: string, maxLength: 16384}
           description: |
-            With `can_serve`, subscriptions that the worker refuses, each with a reason; 16 KiB in all. Another worker gets
-            them after a growing wait. To try one again, leave it out once it is no longer in `serve`.
+            With `can_serve`, the subscriptions that the worker cannot run, each with a reason, up to 16 KiB in all.
+            Another worker gets them after a backoff. To try one again, leave it out once it is no longer in `serve`.
         follows:
           type: integer
           format: int64
@@ -4587,14 +4612,14 @@ components:
           maxProperties: 1000
           additionalProperties: {$ref: '#/components/schemas/Work'}
           description: The worker's progress, by subscription. The service ignores names that are not in `subscriptions`.
-        crash_cause: {type: string, nullable: true, maxLength: 16384, description: 'With `can_serve`, why the previous incarnation has crashed. Its runs keep 200 bytes of it.'}
+        crash_cause: {type: string, nullable: true, maxLength: 16384, description: "With `can_serve`, why the worker's previous process crashed. The service stores the first 200 bytes with the runs that the crash ended."}
         unproved:
           type: array
           nullable: true
           maxItems: 1000
           description: |
-            With `can_serve`, the running subscriptions whose first step is under way. After bad runs, the service does
-            not take the time that passes as proof that they work again.
+            With `can_serve`, the running subscriptions whose first step has not finished yet. If such a subscription
+            has failed before, the time that it runs does not count as proof that it works again.
           items: {type: string, minLength: 1, maxLength: 255}
         checkpoints:
           type: array
@@ -4607,7 +4632,8 @@ components:
         flush:
           type: boolean
           nullable: true
-          description: In a long-polling heartbeat with `checkpoints`, asks for the response as soon as they are stored.
+          description: |
+            In a long-polling heartbeat with `checkpoints`, true asks the service to respond as soon as they are stored.
     Work:
       type: object
       properties:
@@ -4629,8 +4655,9 @@ components:
           format: int64
           nullable: true
           description: |
-            How often the handler has reported. If it stays the same for `report_within`, the subscription is stalled.
-            A periodic step has such a limit by default. While a step waits for its time, it needs no entry.
+            A count of the handler's progress reports. If it does not change for `report_within`, the subscription is
+            stalled. A periodic step has such a limit by default. A step that is waiting for its next run needs no
+            entry.
         in_flight: {type: integer, format: int64, nullable: true, minimum: 0, description: 'Messages being handled.'}
         load:
           type: number
@@ -4685,39 +4712,44 @@ components:
         serve:
           type: array
           description: |
-            For a sender of `can_serve`, the whole list that it should run. Start missing subscriptions, and stop
-            unlisted ones. Restart those that run under another token. If the key is absent, change nothing.
+            For a worker that sends `can_serve`, the complete list of subscriptions that it should run. Start the
+            missing ones, stop the unlisted ones, and restart those whose token has changed. If the key is absent,
+            change nothing.
           items: {$ref: '#/components/schemas/Grant'}
         prepare:
           type: array
           description: |
-            Beside `serve`, the subscriptions to load for a planned move. They have no token, so they must not write or
-            serve yet. Each stays here until it is in `serve`. Cancel one that is in neither list, or whose config differs.
+            Sent with `serve`. These subscriptions are about to move to this worker, which should load them now. They
+            have no token yet, so they must not write or serve. Each stays in this list until it appears in `serve`.
+            Cancel a preparation that is in neither list, or whose config has changed.
           items: {$ref: '#/components/schemas/Member'}
         stop:
           type: array
           description: |
-            Beside `serve`, the subscriptions that the worker still owns and is asked to stop. Their next owners wait, so
-            their handlers may finish what they have begun. A subscription that is in neither list is lost: stop it at once.
+            Sent with `serve`. The worker still owns these subscriptions, and is asked to stop them. Their next owners
+            wait, so their handlers may finish what they have begun. A subscription that is in neither list has been
+            lost, and must be stopped at once.
           items: {$ref: '#/components/schemas/Stop'}
         saved:
           type: array
           description: |
-            The response to `checkpoints`. Send again those that it lacks. If the key is absent although the heartbeat had
-            checkpoints, this version of the service keeps none.
+            The receipts for the heartbeat's `checkpoints`. Send a checkpoint again if it has no receipt. If the key is
+            absent although the heartbeat had checkpoints, this version of the service does not store checkpoints.
           items: {$ref: '#/components/schemas/CheckpointReceipt'}
-        takes_results: {type: boolean, description: 'Beside `serve`: the leader has `POST /v1/results`, and reads the `step` of a checkpoint.'}
+        takes_results: {type: boolean, description: "Sent with `serve`. True if the leader supports `POST /v1/results`, and the field `step` of a checkpoint."}
         checkpoint_wait_seconds:
           type: number
           format: double
-          description: Beside `saved`, after a flush or if the store limits its writes. For this time, send only the checkpoints of stopped handlers.
+          description: |
+            Sent with `saved`, after a flush or if the store limits its writes. During this time, send only the
+            checkpoints of stopped handlers.
         revision:
           type: integer
           format: int64
           minimum: 0
           description: |
-            Numbers the list in `serve`. Ignore a list whose revision is below your `follows`.
-            Without `serve`, it is the new revision of the list that you have.
+            The revision of the list in `serve`. Ignore a list whose revision is below your `follows`. If `serve` is
+            absent, this is the new revision of the list that you already have.
         when_cut_off: {$ref: '#/components/schemas/WhenCutOff'}
         version_failing:
           type: boolean
@@ -4744,9 +4776,9 @@ components:
       type: object
       required: [instance_id, incarnation, local_ip, local_port]
       properties:
-        instance_id: {type: string, minLength: 1, maxLength: 255, description: As in the worker's heartbeats.}
-        group: {type: string, nullable: true, minLength: 1, maxLength: 255, default: default, description: As in the worker's heartbeats.}
-        incarnation: {type: string, minLength: 1, maxLength: 255, description: As in the worker's heartbeats.}
+        instance_id: {type: string, minLength: 1, maxLength: 255, description: "The same value as in the worker's heartbeats."}
+        group: {type: string, nullable: true, minLength: 1, maxLength: 255, default: default, description: "The same value as in the worker's heartbeats."}
+        incarnation: {type: string, minLength: 1, maxLength: 255, description: "The same value as in the worker's heartbeats."}
         local_ip: {type: string, maxLength: 255, description: "The IP address of the worker's end of this connection, without brackets."}
         local_port: {type: integer, minimum: 1, maximum: 65535, description: The port of that end.}
     Lifeline:
@@ -4783,7 +4815,9 @@ components:
         continues:
           type: integer
           format: int64
-          description: The token of this worker's run that was cut off. If the process still has that run's value, it is the newest, so use it instead of `json`.
+          description: |
+            Set if this worker's previous run was cut off, to that run's token. If the process still has that run's
+            checkpoint in memory, it is newer, so use it instead of `json`.
         step: {$ref: '#/components/schemas/GrantedStep'}
         step_age_seconds:
           type: number
@@ -4801,8 +4835,10 @@ components:
           description: '`moved`, `drained`, `paused`, `removed`, `restarted` or `failed`. More may be added.'
         last:
           type: boolean
-          description: True in a drain if no other worker offers the subscription. Stop within 7 s of the drain's start then.
-        patience_seconds: {type: number, format: double, description: 'The move is in no hurry, so a running step may go on for this long. A later response may withdraw it.'}
+          description: |
+            True during a drain if no other worker offers the subscription. In that case, stop it within 7 s of the
+            drain's start.
+        patience_seconds: {type: number, format: double, description: "Set if the move is not urgent, so that a running step may continue for this long. A later response may withdraw it."}
 
     CheckpointSave:
       type: object
@@ -4814,8 +4850,9 @@ components:
           type: integer
           format: int64
           description: |
-            At least 1, and larger with each save under a token. So a late heartbeat cannot bring back an older value.
-            Send 0 with the last value of a grant that has ended without a stop order. It is refused, but after a restore it becomes a former value.
+            A counter that starts at 1 and grows with each save under one token, so that a delayed heartbeat cannot
+            bring back an older value. If a grant has ended without a stop order, send its last value with 0. The
+            service does not store that as the checkpoint, but after a restore it keeps it as a former value.
         json:
           type: string
           nullable: true
@@ -4831,8 +4868,9 @@ components:
     StepReport:
       type: object
       description: |
-        The schedule and the results of a step. Send it when the handler starts, and with every later save. A save without
-        it makes the service judge the handler as a loop. Counts begin at 0 with each grant, except `errors`.
+        The schedule and the results of a step. Send it when the handler starts, and with every later save. If a save
+        lacks it, the service treats the handler as a long-running loop instead of a step. Counts begin at 0 with each
+        grant, except `errors`.
       properties:
         every_seconds: {type: number, format: double, description: 'The period, if it has one.'}
         timeout_seconds: {type: number, format: double, description: 'When the worker cancels a step, if it does.'}
@@ -4845,8 +4883,8 @@ components:
         error: {type: string, maxLength: 16384, description: 'The last error. The service keeps 200 bytes.'}
         error_age_seconds: {type: number, format: double, description: 'How long ago it occurred.'}
         extra_step: {type: integer, format: int64, description: 'The grant''s `extra_step`, once a step that began after its arrival has succeeded.'}
-        stop_in_seconds: {type: number, format: double, description: 'While a running step delays a stop: when the worker will cut it. Until then it counts as served.'}
-        cut_by: {type: string, maxLength: 16384, description: 'The setting that has cut the step, in words for its run.'}
+        stop_in_seconds: {type: number, format: double, description: "If a running step is delaying a stop, the time until the worker cancels it. Until then, the subscription counts as served."}
+        cut_by: {type: string, maxLength: 16384, description: "The setting because of which the step was cancelled, as text for the record of its run."}
 
     GrantedStep:
       type: object
@@ -4877,13 +4915,13 @@ components:
       type: object
       required: [instance_id, checkpoints]
       properties:
-        instance_id: {type: string, minLength: 1, maxLength: 255, description: As in the worker's heartbeats.}
-        group: {type: string, nullable: true, minLength: 1, maxLength: 255, default: default, description: As in the worker's heartbeats.}
-        follows: {type: integer, format: int64, description: "As in the worker's heartbeats. It reveals a restore of the store."}
+        instance_id: {type: string, minLength: 1, maxLength: 255, description: "The same value as in the worker's heartbeats."}
+        group: {type: string, nullable: true, minLength: 1, maxLength: 255, default: default, description: "The same value as in the worker's heartbeats."}
+        follows: {type: integer, format: int64, description: "The same value as in the worker's heartbeats. It lets the service detect that its store was restored."}
         checkpoints:
           type: array
           maxItems: 10000
-          description: Those with news, up to 256 KiB.
+          description: The checkpoints that have changed, up to 256 KiB in all.
           items: {$ref: '#/components/schemas/CheckpointSave'}
 
     ResultsReply:
@@ -4892,10 +4930,10 @@ components:
       properties:
         saved:
           type: array
-          description: Send again what it does not list.
+          description: The receipts. Send a checkpoint again if it has none.
           items: {$ref: '#/components/schemas/CheckpointReceipt'}
         checkpoint_wait_seconds: {type: number, format: double, description: 'For this time, send only the checkpoints of stopped handlers.'}
-        gather_seconds: {type: number, format: double, description: 'For this time, collect ordinary successes. A flush, an error or a stop need not wait.'}
+        gather_seconds: {type: number, format: double, description: "During this time, collect the results of successful steps instead of sending each. A flush, an error or a stop may be sent at once."}
 
     CheckpointReceipt:
       type: object
@@ -4933,7 +4971,7 @@ components:
         subscription: {type: string}
         cause: {type: string, description: '`removal`, `operator`, `restore`, `rollout` or `undo`. More may be added.'}
         lost_at: {type: string, format: date-time, description: 'When it became a former value.'}
-        earlier: {type: boolean, description: 'A later loss has superseded it.'}
+        earlier: {type: boolean, description: "True if a newer former value of the same cause exists."}
         value:
           x-go-type: json.RawMessage
           description: Any JSON. Absent if there was none.
@@ -4952,7 +4990,7 @@ components:
       properties:
         pattern: {type: string, minLength: 1, maxLength: 255, description: 'A name, a range, or an open range such as `tenant-{..}`.'}
         cause: {type: string, maxLength: 255, description: 'Only the values with this cause. It is required if they have several.'}
-        within_seconds: {type: number, format: double, minimum: 0, description: 'Only the values that were lost so recently. With 0, all.'}
+        within_seconds: {type: number, format: double, minimum: 0, description: "Only the values that were lost within this many seconds. 0 means no limit."}
         earlier: {type: boolean, description: "Take each subscription's oldest matching value instead of its newest, to undo a repeated mistake."}
     GroupExport:
       type: object
@@ -4979,8 +5017,8 @@ components:
         cause: {type: string, maxLength: 255, description: 'As in a former checkpoint.'}
         lost_at: {type: string, format: date-time, description: 'When it became a former value.'}
         checkpoint_json: {type: string, maxLength: 1024, description: 'The value, as JSON text.'}
-        earlier: {type: boolean, description: 'A later loss has superseded it.'}
-        passed_over: {type: boolean, description: '`keep_removed` no longer brings it back.'}
+        earlier: {type: boolean, description: "True if a newer former value of the same cause exists."}
+        passed_over: {type: boolean, description: "True if `keep_removed` no longer restores this value when the member is added again."}
         pause_reason: {type: string, maxLength: 255, description: 'It is set if a removed member was paused.'}
         paused_until: {type: string, format: date-time, description: 'When that pause ends by itself, if it does.'}
     ExportedSubscription:
@@ -4991,7 +5029,7 @@ components:
         member: {type: boolean}
         config:
           x-go-type: json.RawMessage
-          description: That of a member.
+          description: The config, if the subscription is a member.
         pause_reason: {type: string, maxLength: 255, description: 'It is set if the subscription is paused.'}
         paused_until: {type: string, format: date-time, description: 'When the pause ends by itself, if it does.'}
         checkpoint_json: {type: string, maxLength: 1024, description: 'The value, as JSON text. Without it, an import clears the checkpoint.'}
@@ -5009,8 +5047,8 @@ components:
       type: object
       required: [highest_token, subscriptions]
       properties:
-        highest_token: {type: integer, format: int64, description: "That of the export. If this cluster's tokens are lower, only a dry run is accepted."}
-        dry_run: {type: boolean, description: 'Change nothing. It checks no quota.'}
+        highest_token: {type: integer, format: int64, description: "The export's `highest_token`. If this cluster's tokens are lower, only a dry run is accepted."}
+        dry_run: {type: boolean, description: "If true, nothing is changed. A dry run does not check quotas."}
         subscriptions:
           type: array
           maxItems: 1000
@@ -5025,12 +5063,12 @@ components:
       type: object
       required: [members, checkpoints, pauses, running, needs_handoff]
       properties:
-        members: {type: integer, description: 'Those that are new, or get another config.'}
-        checkpoints: {type: integer, description: 'Those that get another value.'}
-        pauses: {type: integer, description: 'Those that are new.'}
+        members: {type: integer, description: "The members that are new, or whose config changes."}
+        checkpoints: {type: integer, description: "The checkpoints whose value changes."}
+        pauses: {type: integer, description: "The pauses that are new."}
         running: {type: integer, description: 'The subscriptions that have an owner here.'}
         former_checkpoints: {type: integer, description: 'The former values in the request. An older version ignores them, and omits this.'}
-        needs_handoff: {type: boolean, description: "The export is from another cluster, whose tokens may be higher. `POST /v1/leader/handoff` raises this one's, because a new leader takes them from its clock."}
+        needs_handoff: {type: boolean, description: "True if the export is from another cluster, whose fencing tokens may be higher. Call `POST /v1/leader/handoff` first, because a new leader derives higher tokens from its clock."}
     AcceptRequest:
       type: object
       required: [pattern]
@@ -5073,7 +5111,7 @@ components:
       type: object
       required: [version, owners]
       properties:
-        version: {type: integer, format: int64, minimum: 0, description: 'It grows, also across leaders. Ignore a map with a lower one.'}
+        version: {type: integer, format: int64, minimum: 0, description: "The map's version, which only grows, even across leaders. Ignore a map with a lower version than you have."}
         owners:
           type: array
           description: The workers that serve something.
@@ -5089,7 +5127,7 @@ components:
           items: {type: string}
     MemberRequest:
       type: object
-      description: Other keys are refused, because a config without its wrapper would erase the stored one.
+      description: Other keys are rejected, because sending a config without this wrapper would erase the stored one.
       maxProperties: 1
       properties:
         config:
@@ -5249,10 +5287,10 @@ components:
           description: >-
             `fine`; `changing` while work moves or has just gone down; `degraded` while a person is needed; or `down`
             if in addition nothing works. More may be added.
-        reason: {type: string, description: 'Words for people.'}
-        since: {type: string, format: date-time, nullable: true, description: 'When the oldest trouble began; null unless a person is needed.'}
+        reason: {type: string, description: "The reason for the state, as text for people."}
+        since: {type: string, format: date-time, nullable: true, description: "When the oldest problem began. It is null unless the state is `degraded` or `down`."}
         working: {type: integer, minimum: 0, description: 'The subscriptions that are running or handing over.'}
-        total: {type: integer, minimum: 0, description: 'The subscriptions that are declared or offered, or that workers have chosen.'}
+        total: {type: integer, minimum: 0, description: "All subscriptions that are declared, offered or watched."}
         tally: {$ref: '#/components/schemas/Tally'}
         alarms:
           type: array
@@ -5273,11 +5311,11 @@ components:
       required: [running, handing_over, without_worker, unserved, stalled, crash_looping, paused]
       properties:
         running: {type: integer, minimum: 0, description: 'A healthy worker runs them.'}
-        handing_over: {type: integer, minimum: 0, description: 'Workers have chosen them, and all of those are shutting down.'}
+        handing_over: {type: integer, minimum: 0, description: "They are watched, and all of their workers are shutting down."}
         without_worker: {type: integer, minimum: 0, description: 'No worker runs them, and their alarm is not raised yet.'}
         unserved: {type: integer, minimum: 0, description: 'No worker runs them, and their alarm is raised.'}
         stalled: {type: integer, minimum: 0, description: 'They have a worker, but make no progress.'}
-        crash_looping: {type: integer, minimum: 0, description: 'A worker has chosen them, but their workers keep crashing.'}
+        crash_looping: {type: integer, minimum: 0, description: "They are watched, and their workers keep crashing."}
         paused: {type: integer, minimum: 0, description: 'An operator has paused them.'}
     Rollout:
       type: object
@@ -5287,28 +5325,31 @@ components:
         verdict:
           type: string
           description: |
-            It is `failing` while the judged version fails in a rollout. Otherwise it is `progressing` while that version
-            has no worker, another version has work or can get some, or work moves. Otherwise it is `complete`. More may be added.
-        version: {type: string, nullable: true, description: 'The judged version; null if its workers have no such label.'}
+            It is `failing` while `version` keeps failing in a rollout. It is `progressing` while that version has no
+            worker, while another version has work or can get some, or while work is moving. Otherwise it is `complete`.
+            More may be added.
+        version: {type: string, nullable: true, description: "The version that the verdict is about. It is null if its workers have no such label."}
         versions:
           type: array
-          description: The oldest first, and the judged one last.
+          description: The group's versions, from the oldest to the one that the verdict is about.
           items: {$ref: '#/components/schemas/RolloutVersion'}
         longest_gap_seconds:
           type: number
           format: double
-          description: The longest time for which a subscription did not run since the judged version began. Open gaps count.
+          description: |
+            The longest time for which a subscription did not run since `version` appeared, including gaps that have not
+            ended.
         steps: {type: integer, description: 'How many subscriptions are steps, apart from the paused ones. Absent for none.'}
-        stepped: {type: integer, description: 'How many of them had their last success on the judged version.'}
-        waiting_for: {type: string, description: 'If the workers choose their own work: one thing that is lacking, in words for people.'}
-        watched: {type: boolean, description: 'True if the workers choose their own work.'}
-        dashboard_url: {type: string, description: "The page of the judged version's rollout. Absent without a rollout, or without `--dashboard-url`."}
+        stepped: {type: integer, description: "How many of those had their last success on `version`."}
+        waiting_for: {type: string, description: "For watched work, one thing that the rollout is still waiting for, as text for people."}
+        watched: {type: boolean, description: "True if the group's work is watched rather than placed."}
+        dashboard_url: {type: string, description: "The dashboard's page for the rollout of `version`. It is absent without a rollout, or without `--dashboard-url`."}
         counts: {$ref: '#/components/schemas/WorkloadCounts'}
         judgement: {$ref: '#/components/schemas/RolloutJudgement'}
         uncertain: {type: boolean, description: 'True if the store or the bus was down during the rollout, so that the longest gap may be wrong.'}
     RolloutJudgement:
       type: object
-      description: Present if the workers choose their own work. The dashboard and the group's health show the same result.
+      description: Present for watched work. The dashboard and the group's health show the same result.
       required: [verdict, summary, old_workers]
       properties:
         verdict:
@@ -5324,13 +5365,15 @@ components:
       required: [version, workers, subscriptions, bad_runs, stalled, failing]
       properties:
         version: {type: string, nullable: true}
-        workers: {type: integer, minimum: 0, description: 'Those that are healthy or still draining.'}
-        subscriptions: {type: integer, minimum: 0, description: 'Those that its workers own.'}
+        workers: {type: integer, minimum: 0, description: "The version's workers that are healthy or still draining."}
+        subscriptions: {type: integer, minimum: 0, description: "The subscriptions that the version's workers own."}
         bad_runs: {type: integer, minimum: 0, description: 'Its runs that failed or crashed in the last hour.'}
         stalled: {type: integer, minimum: 0, description: 'Its stalled subscriptions.'}
         failing:
           type: array
-          description: Up to 20 subscriptions that fail on the version, first those that make it failing. It is not failing if the list is empty.
+          description: |
+            Up to 20 subscriptions that fail on the version, starting with those because of which it counts as failing.
+            If the list is empty, the version is not failing.
           items: {type: string}
     RolloutHistory:
       type: object
@@ -5362,14 +5405,14 @@ components:
           format: double
           description: The longest time for which a subscription did not run, until it started again.
         crashes: {type: integer, minimum: 0, description: 'How many processes of the new version crashed. Absent for a rollout from before coordsvc counted them.'}
-        reason: {type: string, description: 'If the workers choose their own work: why it ended without being complete, in words for people.'}
+        reason: {type: string, description: "For watched work, why the rollout ended without being complete, as text for people."}
         summary: {type: string, description: 'The verdict as a sentence for people.'}
         first_drain_at:
           type: string
           format: date-time
           description: |
-            If an old worker that chooses its own work drained before `began_at`, and the new version took over that work:
-            when the first such drain began. The rollout's duration then counts from this time.
+            For watched work whose old workers drained before `began_at`, the start of the first drain whose work the
+            new version took over. The rollout's duration then counts from this time.
         uncertain: {type: boolean, description: 'True if the store or the bus was down during the rollout, so that its times may be wrong.'}
     Explanation:
       type: object
@@ -5393,15 +5436,15 @@ components:
       properties:
         instance_id: {type: string}
         version: {type: string, nullable: true}
-        subscriptions: {type: integer, minimum: 0, description: 'Those that it has, or is about to get.'}
+        subscriptions: {type: integer, minimum: 0, description: "The subscriptions that the worker has, or is about to get."}
         objection:
           type: string
           nullable: true
           description: |
-            Why not this worker, such as `is full`. It is null for the one that would get the subscription next.
-            For a group, it is null for each worker that can get work from balancing.
-        forbids: {type: boolean, description: 'False if the worker would get the work in the absence of a better one.'}
-        until: {type: string, format: date-time, nullable: true, description: 'When the objection lapses by time alone.'}
+            Why this worker is not chosen, such as `is full`. It is null for the worker that would get the subscription
+            next. In a group's explanation, it is null for each worker that can get work from balancing.
+        forbids: {type: boolean, description: "True if the objection rules the worker out. If it is false, the worker would get the work if there were no better one."}
+        until: {type: string, format: date-time, nullable: true, description: "When the objection expires, if it does so by itself."}
     ExplainedStep:
       type: object
       required: [what, at]
@@ -5442,7 +5485,7 @@ components:
         to: {type: string, nullable: true, description: 'The next owner; null for none.'}
     PlacementCondition:
       type: string
-      description: '`unserved` is `missing` after `subscription.unserved` was emitted.'
+      description: A `missing` subscription becomes `unserved` when the service emits `subscription.unserved` for it.
       enum: [served, missing, unserved, paused]
       x-enum-varnames: [ConditionServed, ConditionMissing, ConditionUnserved, ConditionPaused]
     Placement:
@@ -5456,7 +5499,7 @@ components:
           description: >-
             One word for people: `served`, `starting`, `stopping`, `waiting`, `failing`, `resting`, `stalled`, `conflict`
             or `paused`. More may be added.
-        state_since: {type: string, format: date-time, description: 'When it last worked. If it is served or paused, when that began. Absent if no record tells.'}
+        state_since: {type: string, format: date-time, description: "When the subscription last worked, or since when it has been served or paused. It is absent if that is unknown."}
         cause: {type: string, description: 'Why it does not work, in words for people: the handler''s error, for example. Absent while it is served.'}
         condition: {$ref: '#/components/schemas/PlacementCondition'}
         phase:
@@ -5494,11 +5537,11 @@ components:
           anyOf: [{$ref: '#/components/schemas/Work'}, {type: object, nullable: true, enum: [null]}]
         stalled: {type: boolean, description: 'It is behind and its position does not move, or its handler has stopped reporting.'}
         step: {$ref: '#/components/schemas/Step'}
-        undeclared: {type: boolean, description: 'True if the service knows it only from workers that have chosen it.'}
-        left_by: {type: string, description: 'The worker that had chosen it, while it needs a new owner.'}
+        undeclared: {type: boolean, description: "True if the subscription is only watched: no workload declares it, and no worker offers it."}
+        left_by: {type: string, description: "The watched worker that has left the subscription, while it needs a new owner."}
         pinned_to: {type: string, description: 'The worker to which an operator has moved it, or is moving it. Balancing leaves it there.'}
         weight: {type: number, format: double, description: 'Its load over the last minutes, where 1 is the group''s average. Absent unless it reports `load`.'}
-        member: {type: boolean, description: 'True if it was added by itself, apart from the workload.'}
+        member: {type: boolean, description: "True if the subscription was added as a member, rather than by the workload."}
         config:
           x-go-type: json.RawMessage
           description: Its member's config.
@@ -5508,7 +5551,9 @@ components:
           items: {$ref: '#/components/schemas/Run'}
     Run:
       type: object
-      description: One grant of a subscription, to one worker and with one fencing token. A failed preparation is a run too, with the token 0.
+      description: |
+        The period in which one worker owns a subscription under one fencing token. A failed preparation is a run too,
+        with the token 0.
       required: [instance_id, version, fencing_token, granted_at, ready_at, ended_at, end, detail]
       properties:
         instance_id: {type: string}
@@ -5576,7 +5621,7 @@ components:
       properties:
         workers: {type: integer, minimum: 0, description: 'The healthy workers that send `can_serve`, and are not cordoned.'}
         places: {type: integer, minimum: 0, description: 'The sum of their capacities. One without a limit has `--max-subscriptions`.'}
-        used: {type: integer, minimum: 0, description: 'The subscriptions that have an owner, even a draining one.'}
+        used: {type: integer, minimum: 0, description: "The subscriptions that have an owner, including owners that are draining."}
         service_limit:
           type: integer
           minimum: 1
@@ -5584,9 +5629,9 @@ components:
         can_lose:
           type: integer
           minimum: 0
-          description: >-
-            How many workers can go, the largest first, before a subscription lacks a place. Absent without workers,
-            if they offer different names, or beside workers that choose their own.
+          description: |
+            How many workers the group can lose, the largest first, before a subscription has no room. It is absent if
+            the group has no workers, if they offer different subscriptions, or if some are watched.
     PauseRequest:
       type: object
       required: [reason]
@@ -5751,7 +5796,7 @@ components:
         transient:
           type: boolean
           nullable: true
-          description: As in a heartbeat.
+          description: The same as `transient` in a heartbeat.
     ShutdownReply:
       type: object
       required: [notification, status, outcome, time_remaining_seconds]
@@ -6372,7 +6417,7 @@ components:
         identity: {type: string, nullable: true, description: 'The leader''s identity; null if there is no leader.'}
         is_leader: {type: boolean, description: 'Whether this replica leads.'}
         epoch: {type: integer, format: int64, minimum: 0, description: 'The fencing token of the term; it only grows. 0 before the first.'}
-        replica: {type: string, description: 'The identity of the replica that responses.'}
+        replica: {type: string, description: "The identity of the replica that sent this response."}
     HandoffReply:
       type: object
       required: [released]
@@ -6418,8 +6463,8 @@ components:
         name: {type: string, description: '`store`, `bus`, `elector`, and if configured `tokens`, `certificate` and `keys`.'}
         kind: {type: string, description: 'The engine behind it, such as `bbolt`.'}
         ready: {type: boolean}
-        reason: {type: string, nullable: true, description: 'The cause and a remedy; null while ready.'}
-        caution: {type: string, description: 'A setting of the engine that endangers it, and the remedy.'}
+        reason: {type: string, nullable: true, description: "Why the part is not ready, and how to fix that. It is null while the part is ready."}
+        caution: {type: string, description: "A dangerous setting of the store or the bus, and how to fix it."}
         overload: {type: string, description: 'Present for the store while changes wait for over a second. It has the delay and the remedy.'}
         filling: {type: string, description: 'Present while the store uses 70% of its limit or more. It has the size and the remedy.'}
         since: {type: string, format: date-time, nullable: true, description: 'When its state last changed.'}
@@ -6709,7 +6754,7 @@ components:
       description: If you send a URL or header value back as it was shown, the stored value stays.
       properties:
         url: {type: string, nullable: true, minLength: 1, maxLength: 2048, description: 'http or https.'}
-        format: {type: string, nullable: true, maxLength: 32, description: 'It must stay as it is.'}
+        format: {type: string, nullable: true, maxLength: 32, description: "The format cannot be changed, so this must be absent or the current one."}
         routing_key: {type: string, nullable: true, maxLength: 32, description: 'With `pagerduty`, a new integration key.'}
         template: {type: string, nullable: true, maxLength: 8192, description: 'With the format `template`, a new body.'}
         remind_every_seconds:
@@ -6849,9 +6894,9 @@ components:
           nullable: true
           enum: [attempts_exhausted, queue_full, gone, null]
           x-go-type: string
-          description: >-
-            The reason for a dead delivery. The retry schedule ran out or a later event of its orphan or alarm has passed
-            it, the queue was full, or the endpoint returned 410.
+          description: |
+            Why the delivery is dead: its retry schedule ran out, a later event of its orphan or alarm overtook it, the
+            queue was full, or the endpoint returned 410.
         test: {type: boolean, description: 'Whether it is a test send.'}
         created_at: {type: string, format: date-time, description: 'When the event was queued.'}
         next_attempt_at: {type: string, format: date-time, nullable: true, description: 'While pending.'}

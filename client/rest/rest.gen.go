@@ -607,7 +607,8 @@ type AuditRecord struct {
 
 // Capacity defines model for Capacity.
 type Capacity struct {
-	// CanLose How many workers can go, the largest first, before a subscription lacks a place. Absent without workers, if they offer different names, or beside workers that choose their own.
+	// CanLose How many workers the group can lose, the largest first, before a subscription has no room. It is absent if
+	// the group has no workers, if they offer different subscriptions, or if some are watched.
 	CanLose *int `json:"can_lose,omitempty"`
 
 	// Places The sum of their capacities. One without a limit has `--max-subscriptions`.
@@ -616,7 +617,7 @@ type Capacity struct {
 	// ServiceLimit The service's `--max-subscriptions`, if that limits a worker. A higher `capacity` does not raise it.
 	ServiceLimit *int `json:"service_limit,omitempty"`
 
-	// Used The subscriptions that have an owner, even a draining one.
+	// Used The subscriptions that have an owner, including owners that are draining.
 	Used int `json:"used"`
 
 	// Workers The healthy workers that send `can_serve`, and are not cordoned.
@@ -670,12 +671,14 @@ type CheckpointSave struct {
 	// JSON The value, as JSON text of up to 1 KiB. The text `null` clears it. Without this key, the value stays.
 	JSON *string `json:"json,omitempty"`
 
-	// Sequence At least 1, and larger with each save under a token. So a late heartbeat cannot bring back an older value.
-	// Send 0 with the last value of a grant that has ended without a stop order. It is refused, but after a restore it becomes a former value.
+	// Sequence A counter that starts at 1 and grows with each save under one token, so that a delayed heartbeat cannot
+	// bring back an older value. If a grant has ended without a stop order, send its last value with 0. The
+	// service does not store that as the checkpoint, but after a restore it keeps it as a former value.
 	Sequence int64 `json:"sequence"`
 
-	// Step The schedule and the results of a step. Send it when the handler starts, and with every later save. A save without
-	// it makes the service judge the handler as a loop. Counts begin at 0 with each grant, except `errors`.
+	// Step The schedule and the results of a step. Send it when the handler starts, and with every later save. If a save
+	// lacks it, the service treats the handler as a long-running loop instead of a step. Counts begin at 0 with each
+	// grant, except `errors`.
 	Step *StepReport `json:"step,omitempty"`
 
 	// StepAgeSeconds How long ago the last successful periodic step began. Without this key, the stored time stays.
@@ -768,7 +771,8 @@ type CordonRequest struct {
 	Reason *string `json:"reason,omitempty"`
 }
 
-// CrashDetection How soon the death of the worker's process would be noticed. A machine that vanishes always takes the heartbeat timeout. A worker that is gone has none.
+// CrashDetection How soon the service would notice the death of the worker's process. The loss of a whole machine always takes
+// the heartbeat timeout. It is absent for a worker that has ended.
 type CrashDetection struct {
 	// By Today `lifeline`, `connection` or `timeout`.
 	By     string `json:"by"`
@@ -786,7 +790,8 @@ type Delivery struct {
 	// Attempts The newest hundred, oldest first.
 	Attempts []DeliveryAttempt `json:"attempts"`
 
-	// Cause The reason for a dead delivery. The retry schedule ran out or a later event of its orphan or alarm has passed it, the queue was full, or the endpoint returned 410.
+	// Cause Why the delivery is dead: its retry schedule ran out, a later event of its orphan or alarm overtook it, the
+	// queue was full, or the endpoint returned 410.
 	Cause *string `json:"cause"`
 
 	// CreatedAt When the event was queued.
@@ -1149,18 +1154,18 @@ type ExplainedStep struct {
 
 // ExplainedWorker defines model for ExplainedWorker.
 type ExplainedWorker struct {
-	// Forbids False if the worker would get the work in the absence of a better one.
+	// Forbids True if the objection rules the worker out. If it is false, the worker would get the work if there were no better one.
 	Forbids    bool   `json:"forbids"`
 	InstanceID string `json:"instance_id"`
 
-	// Objection Why not this worker, such as `is full`. It is null for the one that would get the subscription next.
-	// For a group, it is null for each worker that can get work from balancing.
+	// Objection Why this worker is not chosen, such as `is full`. It is null for the worker that would get the subscription
+	// next. In a group's explanation, it is null for each worker that can get work from balancing.
 	Objection *string `json:"objection"`
 
-	// Subscriptions Those that it has, or is about to get.
+	// Subscriptions The subscriptions that the worker has, or is about to get.
 	Subscriptions int `json:"subscriptions"`
 
-	// Until When the objection lapses by time alone.
+	// Until When the objection expires, if it does so by itself.
 	Until   *time.Time `json:"until"`
 	Version *string    `json:"version"`
 }
@@ -1191,13 +1196,13 @@ type ExportedFormer struct {
 	// CheckpointJSON The value, as JSON text.
 	CheckpointJSON *string `json:"checkpoint_json,omitempty"`
 
-	// Earlier A later loss has superseded it.
+	// Earlier True if a newer former value of the same cause exists.
 	Earlier *bool `json:"earlier,omitempty"`
 
 	// LostAt When it became a former value.
 	LostAt time.Time `json:"lost_at"`
 
-	// PassedOver `keep_removed` no longer brings it back.
+	// PassedOver True if `keep_removed` no longer restores this value when the member is added again.
 	PassedOver *bool `json:"passed_over,omitempty"`
 
 	// PauseReason It is set if a removed member was paused.
@@ -1221,7 +1226,7 @@ type ExportedSubscription struct {
 	// CheckpointJSON The value, as JSON text. Without it, an import clears the checkpoint.
 	CheckpointJSON *string `json:"checkpoint_json,omitempty"`
 
-	// Config That of a member.
+	// Config The config, if the subscription is a member.
 	Config *json.RawMessage `json:"config,omitempty"`
 	Member *bool            `json:"member,omitempty"`
 
@@ -1239,7 +1244,7 @@ type ExportedSubscription struct {
 
 // FieldError defines model for FieldError.
 type FieldError struct {
-	// Detail The fault in this field.
+	// Detail What is wrong with this field.
 	Detail string `json:"detail"`
 
 	// Pointer A JSON pointer (RFC 6901) into the body. For a parameter, it is a slash and the parameter's name.
@@ -1251,7 +1256,7 @@ type FormerCheckpoint struct {
 	// Cause `removal`, `operator`, `restore`, `rollout` or `undo`. More may be added.
 	Cause string `json:"cause"`
 
-	// Earlier A later loss has superseded it.
+	// Earlier True if a newer former value of the same cause exists.
 	Earlier *bool `json:"earlier,omitempty"`
 
 	// LostAt When it became a former value.
@@ -1289,7 +1294,8 @@ type Grant struct {
 // GrantedCheckpoint What earlier owners have saved; empty if none has. It is left out once the subscription runs. If it is absent
 // before that, this version of the service keeps no checkpoints.
 type GrantedCheckpoint struct {
-	// Continues The token of this worker's run that was cut off. If the process still has that run's value, it is the newest, so use it instead of `json`.
+	// Continues Set if this worker's previous run was cut off, to that run's token. If the process still has that run's
+	// checkpoint in memory, it is newer, so use it instead of `json`.
 	Continues *int64 `json:"continues,omitempty"`
 
 	// JSON The value, as JSON text.
@@ -1340,10 +1346,10 @@ type GroupHealth struct {
 	// Alarms The open alarms, the most urgent first. Absent if there are none.
 	Alarms *[]Alarm `json:"alarms,omitempty"`
 
-	// Reason Words for people.
+	// Reason The reason for the state, as text for people.
 	Reason string `json:"reason"`
 
-	// Since When the oldest trouble began; null unless a person is needed.
+	// Since When the oldest problem began. It is null unless the state is `degraded` or `down`.
 	Since *time.Time `json:"since"`
 
 	// State `fine`; `changing` while work moves or has just gone down; `degraded` while a person is needed; or `down` if in addition nothing works. More may be added.
@@ -1352,7 +1358,7 @@ type GroupHealth struct {
 	// Tally A group's subscriptions by condition. Each is counted once, so the numbers add up to the total.
 	Tally *Tally `json:"tally,omitempty"`
 
-	// Total The subscriptions that are declared or offered, or that workers have chosen.
+	// Total All subscriptions that are declared, offered or watched.
 	Total int `json:"total"`
 
 	// Working The subscriptions that are running or handing over.
@@ -1443,7 +1449,8 @@ type HeartbeatReply struct {
 	// Assignments This worker's assignments that it has neither acknowledged nor reported.
 	Assignments []Assignment `json:"assignments"`
 
-	// CheckpointWaitSeconds Beside `saved`, after a flush or if the store limits its writes. For this time, send only the checkpoints of stopped handlers.
+	// CheckpointWaitSeconds Sent with `saved`, after a flush or if the store limits its writes. During this time, send only the
+	// checkpoints of stopped handlers.
 	CheckpointWaitSeconds *float64 `json:"checkpoint_wait_seconds,omitempty"`
 
 	// Claims This worker's active claims.
@@ -1481,23 +1488,25 @@ type HeartbeatReply struct {
 	// `rejoined`, the heartbeat ended a shutdown notification.
 	Outcome HeartbeatReplyOutcome `json:"outcome"`
 
-	// Prepare Beside `serve`, the subscriptions to load for a planned move. They have no token, so they must not write or
-	// serve yet. Each stays here until it is in `serve`. Cancel one that is in neither list, or whose config differs.
+	// Prepare Sent with `serve`. These subscriptions are about to move to this worker, which should load them now. They
+	// have no token yet, so they must not write or serve. Each stays in this list until it appears in `serve`.
+	// Cancel a preparation that is in neither list, or whose config has changed.
 	Prepare *[]Member `json:"prepare,omitempty"`
 
 	// ReceivedAt The service's clock.
 	ReceivedAt time.Time `json:"received_at"`
 
-	// Revision Numbers the list in `serve`. Ignore a list whose revision is below your `follows`.
-	// Without `serve`, it is the new revision of the list that you have.
+	// Revision The revision of the list in `serve`. Ignore a list whose revision is below your `follows`. If `serve` is
+	// absent, this is the new revision of the list that you already have.
 	Revision *int64 `json:"revision,omitempty"`
 
-	// Saved The response to `checkpoints`. Send again those that it lacks. If the key is absent although the heartbeat had
-	// checkpoints, this version of the service keeps none.
+	// Saved The receipts for the heartbeat's `checkpoints`. Send a checkpoint again if it has no receipt. If the key is
+	// absent although the heartbeat had checkpoints, this version of the service does not store checkpoints.
 	Saved *[]CheckpointReceipt `json:"saved,omitempty"`
 
-	// Serve For a sender of `can_serve`, the whole list that it should run. Start missing subscriptions, and stop
-	// unlisted ones. Restart those that run under another token. If the key is absent, change nothing.
+	// Serve For a worker that sends `can_serve`, the complete list of subscriptions that it should run. Start the
+	// missing ones, stop the unlisted ones, and restart those whose token has changed. If the key is absent,
+	// change nothing.
 	Serve *[]Grant `json:"serve,omitempty"`
 
 	// Status A `healthy` worker sends heartbeats. A `stale` one has sent none for longer than the timeout. A `draining` one has
@@ -1506,11 +1515,12 @@ type HeartbeatReply struct {
 	// `unknown` appears only in the response to an outdated shutdown notification about an unknown worker.
 	Status PeerStatus `json:"status"`
 
-	// Stop Beside `serve`, the subscriptions that the worker still owns and is asked to stop. Their next owners wait, so
-	// their handlers may finish what they have begun. A subscription that is in neither list is lost: stop it at once.
+	// Stop Sent with `serve`. The worker still owns these subscriptions, and is asked to stop them. Their next owners
+	// wait, so their handlers may finish what they have begun. A subscription that is in neither list has been
+	// lost, and must be stopped at once.
 	Stop *[]Stop `json:"stop,omitempty"`
 
-	// TakesResults Beside `serve`: the leader has `POST /v1/results`, and reads the `step` of a checkpoint.
+	// TakesResults Sent with `serve`. True if the leader supports `POST /v1/results`, and the field `step` of a checkpoint.
 	TakesResults *bool `json:"takes_results,omitempty"`
 
 	// VersionFailing True if runs keep failing on the sender's version during its rollout, and otherwise absent. Fail a readiness probe then, so that the rollout pauses.
@@ -1537,8 +1547,8 @@ type HeartbeatRequest struct {
 	// declared name with that prefix. It requires `incarnation`. `subscriptions` and `pending` must list everything that runs.
 	CanServe *[]string `json:"can_serve,omitempty"`
 
-	// Cannot With `can_serve`, subscriptions that the worker refuses, each with a reason; 16 KiB in all. Another worker gets
-	// them after a growing wait. To try one again, leave it out once it is no longer in `serve`.
+	// Cannot With `can_serve`, the subscriptions that the worker cannot run, each with a reason, up to 16 KiB in all.
+	// Another worker gets them after a backoff. To try one again, leave it out once it is no longer in `serve`.
 	Cannot *map[string]string `json:"cannot,omitempty"`
 
 	// Capacity With `can_serve`, the most subscriptions that the worker takes. 0 or absent means 1,000.
@@ -1548,10 +1558,10 @@ type HeartbeatRequest struct {
 	// them before it applies the rest of the heartbeat. One that it cannot store does not fail the heartbeat.
 	Checkpoints *[]CheckpointSave `json:"checkpoints,omitempty"`
 
-	// CrashCause With `can_serve`, why the previous incarnation has crashed. Its runs keep 200 bytes of it.
+	// CrashCause With `can_serve`, why the worker's previous process crashed. The service stores the first 200 bytes with the runs that the crash ended.
 	CrashCause *string `json:"crash_cause,omitempty"`
 
-	// Flush In a long-polling heartbeat with `checkpoints`, asks for the response as soon as they are stored.
+	// Flush In a long-polling heartbeat with `checkpoints`, true asks the service to respond as soon as they are stored.
 	Flush *bool `json:"flush,omitempty"`
 
 	// Follows With `can_serve`, the `revision` of the newest list that the worker has applied.
@@ -1583,8 +1593,9 @@ type HeartbeatRequest struct {
 	// The two lists share the limits of `subscriptions`.
 	Pending *[]string `json:"pending,omitempty"`
 
-	// Prepared With `can_serve`, send this key if the worker can load a subscription while its owner still serves it. It names
-	// those in `prepare` that are loaded, and may be empty. Never report them in `subscriptions` or `pending`.
+	// Prepared With `can_serve`, send this key if the worker can load a subscription while its owner still runs it. It
+	// lists the subscriptions from `prepare` that are loaded, and may be empty. Never list those in
+	// `subscriptions` or `pending`.
 	Prepared *[]string `json:"prepared,omitempty"`
 
 	// Progress A number that changes whenever the process makes progress, such as the count of handled messages. Without
@@ -1605,8 +1616,8 @@ type HeartbeatRequest struct {
 	// reaches the heartbeat timeout although the service has answered, the worker times out as if it were cut off.
 	UnansweredSeconds *float64 `json:"unanswered_seconds,omitempty"`
 
-	// Unproved With `can_serve`, the running subscriptions whose first step is under way. After bad runs, the service does
-	// not take the time that passes as proof that they work again.
+	// Unproved With `can_serve`, the running subscriptions whose first step has not finished yet. If such a subscription
+	// has failed before, the time that it runs does not count as proof that it works again.
 	Unproved *[]string `json:"unproved,omitempty"`
 
 	// Work The worker's progress, by subscription. The service ignores names that are not in `subscriptions`.
@@ -1615,19 +1626,19 @@ type HeartbeatRequest struct {
 
 // ImportReply defines model for ImportReply.
 type ImportReply struct {
-	// Checkpoints Those that get another value.
+	// Checkpoints The checkpoints whose value changes.
 	Checkpoints int `json:"checkpoints"`
 
 	// FormerCheckpoints The former values in the request. An older version ignores them, and omits this.
 	FormerCheckpoints *int `json:"former_checkpoints,omitempty"`
 
-	// Members Those that are new, or get another config.
+	// Members The members that are new, or whose config changes.
 	Members int `json:"members"`
 
-	// NeedsHandoff The export is from another cluster, whose tokens may be higher. `POST /v1/leader/handoff` raises this one's, because a new leader takes them from its clock.
+	// NeedsHandoff True if the export is from another cluster, whose fencing tokens may be higher. Call `POST /v1/leader/handoff` first, because a new leader derives higher tokens from its clock.
 	NeedsHandoff bool `json:"needs_handoff"`
 
-	// Pauses Those that are new.
+	// Pauses The pauses that are new.
 	Pauses int `json:"pauses"`
 
 	// Running The subscriptions that have an owner here.
@@ -1636,13 +1647,13 @@ type ImportReply struct {
 
 // ImportRequest defines model for ImportRequest.
 type ImportRequest struct {
-	// DryRun Change nothing. It checks no quota.
+	// DryRun If true, nothing is changed. A dry run does not check quotas.
 	DryRun *bool `json:"dry_run,omitempty"`
 
 	// FormerCheckpoints Some or all of the export's. They join the former values that the group has.
 	FormerCheckpoints *[]ExportedFormer `json:"former_checkpoints,omitempty"`
 
-	// HighestToken That of the export. If this cluster's tokens are lower, only a dry run is accepted.
+	// HighestToken The export's `highest_token`. If this cluster's tokens are lower, only a dry run is accepted.
 	HighestToken int64 `json:"highest_token"`
 
 	// Subscriptions Some or all of the export's.
@@ -1663,7 +1674,7 @@ type Leader struct {
 	// IsLeader Whether this replica leads.
 	IsLeader bool `json:"is_leader"`
 
-	// Replica The identity of the replica that responses.
+	// Replica The identity of the replica that sent this response.
 	Replica string `json:"replica"`
 }
 
@@ -1678,13 +1689,13 @@ type Lifeline struct {
 
 // LifelineRequest defines model for LifelineRequest.
 type LifelineRequest struct {
-	// Group As in the worker's heartbeats.
+	// Group The same value as in the worker's heartbeats.
 	Group *string `json:"group,omitempty"`
 
-	// Incarnation As in the worker's heartbeats.
+	// Incarnation The same value as in the worker's heartbeats.
 	Incarnation string `json:"incarnation"`
 
-	// InstanceID As in the worker's heartbeats.
+	// InstanceID The same value as in the worker's heartbeats.
 	InstanceID string `json:"instance_id"`
 
 	// LocalIP The IP address of the worker's end of this connection, without brackets.
@@ -1746,7 +1757,7 @@ type MemberList struct {
 	Total      int      `json:"total"`
 }
 
-// MemberRequest Other keys are refused, because a config without its wrapper would erase the stored one.
+// MemberRequest Other keys are rejected, because sending a config without this wrapper would erase the stored one.
 type MemberRequest struct {
 	// Config As in a `Member`.
 	Config *json.RawMessage `json:"config,omitempty"`
@@ -1896,13 +1907,13 @@ type Owners struct {
 	// Owners The workers that serve something.
 	Owners []Owner `json:"owners"`
 
-	// Version It grows, also across leaders. Ignore a map with a lower one.
+	// Version The map's version, which only grows, even across leaders. Ignore a map with a lower version than you have.
 	Version int64 `json:"version"`
 }
 
 // Part defines model for Part.
 type Part struct {
-	// Caution A setting of the engine that endangers it, and the remedy.
+	// Caution A dangerous setting of the store or the bus, and how to fix it.
 	Caution *string `json:"caution,omitempty"`
 
 	// Filling Present while the store uses 70% of its limit or more. It has the size and the remedy.
@@ -1918,7 +1929,7 @@ type Part struct {
 	Overload *string `json:"overload,omitempty"`
 	Ready    bool    `json:"ready"`
 
-	// Reason The cause and a remedy; null while ready.
+	// Reason Why the part is not ready, and how to fix that. It is null while the part is ready.
 	Reason *string `json:"reason"`
 
 	// Since When its state last changed.
@@ -1964,7 +1975,8 @@ type Peer struct {
 	ClockSkewSeconds *float64 `json:"clock_skew_seconds"`
 	Cordon           *Cordon  `json:"cordon,omitempty"`
 
-	// CrashDetection How soon the death of the worker's process would be noticed. A machine that vanishes always takes the heartbeat timeout. A worker that is gone has none.
+	// CrashDetection How soon the service would notice the death of the worker's process. The loss of a whole machine always takes
+	// the heartbeat timeout. It is absent for a worker that has ended.
 	CrashDetection *CrashDetection `json:"crash_detection,omitempty"`
 
 	// Directives Operators' requests to this worker.
@@ -2076,7 +2088,7 @@ type Placement struct {
 	// Cause Why it does not work, in words for people: the handler's error, for example. Absent while it is served.
 	Cause *string `json:"cause,omitempty"`
 
-	// Condition `unserved` is `missing` after `subscription.unserved` was emitted.
+	// Condition A `missing` subscription becomes `unserved` when the service emits `subscription.unserved` for it.
 	Condition PlacementCondition `json:"condition"`
 
 	// Config Its member's config.
@@ -2089,10 +2101,10 @@ type Placement struct {
 	FencingToken int64  `json:"fencing_token"`
 	Group        string `json:"group"`
 
-	// LeftBy The worker that had chosen it, while it needs a new owner.
+	// LeftBy The watched worker that has left the subscription, while it needs a new owner.
 	LeftBy *string `json:"left_by,omitempty"`
 
-	// Member True if it was added by itself, apart from the workload.
+	// Member True if the subscription was added as a member, rather than by the workload.
 	Member *bool `json:"member,omitempty"`
 
 	// MissingSince Null while it is served or paused.
@@ -2136,14 +2148,14 @@ type Placement struct {
 	// State One word for people: `served`, `starting`, `stopping`, `waiting`, `failing`, `resting`, `stalled`, `conflict` or `paused`. More may be added.
 	State *string `json:"state,omitempty"`
 
-	// StateSince When it last worked. If it is served or paused, when that began. Absent if no record tells.
+	// StateSince When the subscription last worked, or since when it has been served or paused. It is absent if that is unknown.
 	StateSince *time.Time `json:"state_since,omitempty"`
 
 	// Step Absent unless the handler is a step whose worker reports its results.
 	Step         *Step  `json:"step,omitempty"`
 	Subscription string `json:"subscription"`
 
-	// Undeclared True if the service knows it only from workers that have chosen it.
+	// Undeclared True if the subscription is only watched: no workload declares it, and no worker offers it.
 	Undeclared *bool `json:"undeclared,omitempty"`
 
 	// Weight Its load over the last minutes, where 1 is the group's average. Absent unless it reports `load`.
@@ -2153,7 +2165,7 @@ type Placement struct {
 	Work *Work `json:"work"`
 }
 
-// PlacementCondition `unserved` is `missing` after `subscription.unserved` was emitted.
+// PlacementCondition A `missing` subscription becomes `unserved` when the service emits `subscription.unserved` for it.
 type PlacementCondition string
 
 // PlacementList defines model for PlacementList.
@@ -2340,25 +2352,25 @@ type ResultsReply struct {
 	// CheckpointWaitSeconds For this time, send only the checkpoints of stopped handlers.
 	CheckpointWaitSeconds *float64 `json:"checkpoint_wait_seconds,omitempty"`
 
-	// GatherSeconds For this time, collect ordinary successes. A flush, an error or a stop need not wait.
+	// GatherSeconds During this time, collect the results of successful steps instead of sending each. A flush, an error or a stop may be sent at once.
 	GatherSeconds *float64 `json:"gather_seconds,omitempty"`
 
-	// Saved Send again what it does not list.
+	// Saved The receipts. Send a checkpoint again if it has none.
 	Saved []CheckpointReceipt `json:"saved"`
 }
 
 // ResultsRequest defines model for ResultsRequest.
 type ResultsRequest struct {
-	// Checkpoints Those with news, up to 256 KiB.
+	// Checkpoints The checkpoints that have changed, up to 256 KiB in all.
 	Checkpoints []CheckpointSave `json:"checkpoints"`
 
-	// Follows As in the worker's heartbeats. It reveals a restore of the store.
+	// Follows The same value as in the worker's heartbeats. It lets the service detect that its store was restored.
 	Follows *int64 `json:"follows,omitempty"`
 
-	// Group As in the worker's heartbeats.
+	// Group The same value as in the worker's heartbeats.
 	Group *string `json:"group,omitempty"`
 
-	// InstanceID As in the worker's heartbeats.
+	// InstanceID The same value as in the worker's heartbeats.
 	InstanceID string `json:"instance_id"`
 }
 
@@ -2366,17 +2378,18 @@ type ResultsRequest struct {
 type Rollout struct {
 	Counts WorkloadCounts `json:"counts"`
 
-	// DashboardURL The page of the judged version's rollout. Absent without a rollout, or without `--dashboard-url`.
+	// DashboardURL The dashboard's page for the rollout of `version`. It is absent without a rollout, or without `--dashboard-url`.
 	DashboardURL *string `json:"dashboard_url,omitempty"`
 	Group        string  `json:"group"`
 
-	// Judgement Present if the workers choose their own work. The dashboard and the group's health show the same result.
+	// Judgement Present for watched work. The dashboard and the group's health show the same result.
 	Judgement *RolloutJudgement `json:"judgement,omitempty"`
 
-	// LongestGapSeconds The longest time for which a subscription did not run since the judged version began. Open gaps count.
+	// LongestGapSeconds The longest time for which a subscription did not run since `version` appeared, including gaps that have not
+	// ended.
 	LongestGapSeconds float64 `json:"longest_gap_seconds"`
 
-	// Stepped How many of them had their last success on the judged version.
+	// Stepped How many of those had their last success on `version`.
 	Stepped *int `json:"stepped,omitempty"`
 
 	// Steps How many subscriptions are steps, apart from the paused ones. Absent for none.
@@ -2385,20 +2398,21 @@ type Rollout struct {
 	// Uncertain True if the store or the bus was down during the rollout, so that the longest gap may be wrong.
 	Uncertain *bool `json:"uncertain,omitempty"`
 
-	// Verdict It is `failing` while the judged version fails in a rollout. Otherwise it is `progressing` while that version
-	// has no worker, another version has work or can get some, or work moves. Otherwise it is `complete`. More may be added.
+	// Verdict It is `failing` while `version` keeps failing in a rollout. It is `progressing` while that version has no
+	// worker, while another version has work or can get some, or while work is moving. Otherwise it is `complete`.
+	// More may be added.
 	Verdict string `json:"verdict"`
 
-	// Version The judged version; null if its workers have no such label.
+	// Version The version that the verdict is about. It is null if its workers have no such label.
 	Version *string `json:"version"`
 
-	// Versions The oldest first, and the judged one last.
+	// Versions The group's versions, from the oldest to the one that the verdict is about.
 	Versions []RolloutVersion `json:"versions"`
 
-	// WaitingFor If the workers choose their own work: one thing that is lacking, in words for people.
+	// WaitingFor For watched work, one thing that the rollout is still waiting for, as text for people.
 	WaitingFor *string `json:"waiting_for,omitempty"`
 
-	// Watched True if the workers choose their own work.
+	// Watched True if the group's work is watched rather than placed.
 	Watched *bool `json:"watched,omitempty"`
 }
 
@@ -2408,7 +2422,7 @@ type RolloutHistory struct {
 	Rollouts []RolloutRecord `json:"rollouts"`
 }
 
-// RolloutJudgement Present if the workers choose their own work. The dashboard and the group's health show the same result.
+// RolloutJudgement Present for watched work. The dashboard and the group's health show the same result.
 type RolloutJudgement struct {
 	// NewestWorkerSeconds How long ago the version's newest worker started. Absent if it has no worker.
 	NewestWorkerSeconds *float64 `json:"newest_worker_seconds,omitempty"`
@@ -2435,8 +2449,8 @@ type RolloutRecord struct {
 	// EndedAt Null while it lasts.
 	EndedAt *time.Time `json:"ended_at"`
 
-	// FirstDrainAt If an old worker that chooses its own work drained before `began_at`, and the new version took over that work:
-	// when the first such drain began. The rollout's duration then counts from this time.
+	// FirstDrainAt For watched work whose old workers drained before `began_at`, the start of the first drain whose work the
+	// new version took over. The rollout's duration then counts from this time.
 	FirstDrainAt *time.Time `json:"first_drain_at,omitempty"`
 
 	// From The versions that it replaces. Workers without the label have an empty one.
@@ -2448,7 +2462,7 @@ type RolloutRecord struct {
 	// Moves How often a subscription was granted again, retries included.
 	Moves int `json:"moves"`
 
-	// Reason If the workers choose their own work: why it ended without being complete, in words for people.
+	// Reason For watched work, why the rollout ended without being complete, as text for people.
 	Reason *string `json:"reason,omitempty"`
 
 	// Summary The verdict as a sentence for people.
@@ -2470,17 +2484,18 @@ type RolloutVersion struct {
 	// BadRuns Its runs that failed or crashed in the last hour.
 	BadRuns int `json:"bad_runs"`
 
-	// Failing Up to 20 subscriptions that fail on the version, first those that make it failing. It is not failing if the list is empty.
+	// Failing Up to 20 subscriptions that fail on the version, starting with those because of which it counts as failing.
+	// If the list is empty, the version is not failing.
 	Failing []string `json:"failing"`
 
 	// Stalled Its stalled subscriptions.
 	Stalled int `json:"stalled"`
 
-	// Subscriptions Those that its workers own.
+	// Subscriptions The subscriptions that the version's workers own.
 	Subscriptions int     `json:"subscriptions"`
 	Version       *string `json:"version"`
 
-	// Workers Those that are healthy or still draining.
+	// Workers The version's workers that are healthy or still draining.
 	Workers int `json:"workers"`
 }
 
@@ -2493,7 +2508,8 @@ type RotateSecretRequest struct {
 	Secret *string `json:"secret,omitempty"`
 }
 
-// Run One grant of a subscription, to one worker and with one fencing token. A failed preparation is a run too, with the token 0.
+// Run The period in which one worker owns a subscription under one fencing token. A failed preparation is a run too,
+// with the token 0.
 type Run struct {
 	// Detail The handler's error, or the cause of the move; at most 200 bytes.
 	Detail *string `json:"detail"`
@@ -2620,7 +2636,7 @@ type ShutdownRequest struct {
 	// Subscriptions The subscriptions that the worker leaves. The default is the list in its last heartbeat.
 	Subscriptions *[]string `json:"subscriptions,omitempty"`
 
-	// Transient As in a heartbeat.
+	// Transient The same as `transient` in a heartbeat.
 	Transient *bool `json:"transient,omitempty"`
 }
 
@@ -2718,10 +2734,11 @@ type Step struct {
 	SucceededAt *time.Time `json:"succeeded_at,omitempty"`
 }
 
-// StepReport The schedule and the results of a step. Send it when the handler starts, and with every later save. A save without
-// it makes the service judge the handler as a loop. Counts begin at 0 with each grant, except `errors`.
+// StepReport The schedule and the results of a step. Send it when the handler starts, and with every later save. If a save
+// lacks it, the service treats the handler as a long-running loop instead of a step. Counts begin at 0 with each
+// grant, except `errors`.
 type StepReport struct {
-	// CutBy The setting that has cut the step, in words for its run.
+	// CutBy The setting because of which the step was cancelled, as text for the record of its run.
 	CutBy *string `json:"cut_by,omitempty"`
 
 	// DueInSeconds When the next step is due. It stays negative until that step has succeeded.
@@ -2748,7 +2765,7 @@ type StepReport struct {
 	// Failed How many steps have failed.
 	Failed *int64 `json:"failed,omitempty"`
 
-	// StopInSeconds While a running step delays a stop: when the worker will cut it. Until then it counts as served.
+	// StopInSeconds If a running step is delaying a stop, the time until the worker cancels it. Until then, the subscription counts as served.
 	StopInSeconds *float64 `json:"stop_in_seconds,omitempty"`
 
 	// Succeeded How many steps have succeeded. The first ends the state `failing`.
@@ -2765,10 +2782,11 @@ type StepReport struct {
 type Stop struct {
 	FencingToken int64 `json:"fencing_token"`
 
-	// Last True in a drain if no other worker offers the subscription. Stop within 7 s of the drain's start then.
+	// Last True during a drain if no other worker offers the subscription. In that case, stop it within 7 s of the
+	// drain's start.
 	Last *bool `json:"last,omitempty"`
 
-	// PatienceSeconds The move is in no hurry, so a running step may go on for this long. A later response may withdraw it.
+	// PatienceSeconds Set if the move is not urgent, so that a running step may continue for this long. A later response may withdraw it.
 	PatienceSeconds *float64 `json:"patience_seconds,omitempty"`
 
 	// Reason `moved`, `drained`, `paused`, `removed`, `restarted` or `failed`. More may be added.
@@ -2817,10 +2835,10 @@ type Summary struct {
 
 // Tally A group's subscriptions by condition. Each is counted once, so the numbers add up to the total.
 type Tally struct {
-	// CrashLooping A worker has chosen them, but their workers keep crashing.
+	// CrashLooping They are watched, and their workers keep crashing.
 	CrashLooping int `json:"crash_looping"`
 
-	// HandingOver Workers have chosen them, and all of those are shutting down.
+	// HandingOver They are watched, and all of their workers are shutting down.
 	HandingOver int `json:"handing_over"`
 
 	// Paused An operator has paused them.
@@ -2862,7 +2880,7 @@ type UndoRequest struct {
 	// Pattern A name, a range, or an open range such as `tenant-{..}`.
 	Pattern string `json:"pattern"`
 
-	// WithinSeconds Only the values that were lost so recently. With 0, all.
+	// WithinSeconds Only the values that were lost within this many seconds. 0 means no limit.
 	WithinSeconds *float64 `json:"within_seconds,omitempty"`
 }
 
@@ -2985,7 +3003,7 @@ type WebhookPatch struct {
 	// EventTypes Replaces all of them.
 	EventTypes *[]string `json:"event_types,omitempty"`
 
-	// Format It must stay as it is.
+	// Format The format cannot be changed, so this must be absent or the current one.
 	Format *string `json:"format,omitempty"`
 
 	// Groups Replaces all of them; an empty list means all groups.
@@ -3067,8 +3085,9 @@ type Work struct {
 	// Position A number that changes whenever the subscription makes progress, such as an offset.
 	Position *int64 `json:"position,omitempty"`
 
-	// Reports How often the handler has reported. If it stays the same for `report_within`, the subscription is stalled.
-	// A periodic step has such a limit by default. While a step waits for its time, it needs no entry.
+	// Reports A count of the handler's progress reports. If it does not change for `report_within`, the subscription is
+	// stalled. A periodic step has such a limit by default. A step that is waiting for its next run needs no
+	// entry.
 	Reports *int64 `json:"reports,omitempty"`
 }
 
@@ -3698,10 +3717,10 @@ type ListFormerCheckpointsParams struct {
 	// Cause Only the values with this cause.
 	Cause *string `form:"cause,omitempty" json:"cause,omitempty"`
 
-	// Earlier List instead the values that a later loss has superseded.
+	// Earlier If true, list the older values that a later one of the same cause has superseded.
 	Earlier *bool `form:"earlier,omitempty" json:"earlier,omitempty"`
 
-	// WithinSeconds Only the values that were lost so recently. With 0, all.
+	// WithinSeconds Only the values that were lost within this many seconds. 0 means no limit.
 	WithinSeconds *float64 `form:"within_seconds,omitempty" json:"within_seconds,omitempty"`
 
 	// Limit The most records in a page.
@@ -3725,7 +3744,7 @@ type ListMembersParams struct {
 
 // GetOwnersParams defines parameters for GetOwners.
 type GetOwnersParams struct {
-	// Version With `wait`, the `version` of the last response, or 0. The service responds when it has another.
+	// Version With `wait`, the `version` of the last response, or 0. The service responds when the version has changed.
 	Version *int64 `form:"version,omitempty" json:"version,omitempty"`
 
 	// Wait Waits for a change for at most this long, such as `30s`; up to a minute.
@@ -3734,7 +3753,9 @@ type GetOwnersParams struct {
 
 // GetRolloutParams defines parameters for GetRollout.
 type GetRolloutParams struct {
-	// Version The version to judge. The default is that of the group's rollout, or else the one whose workers started last. A pipeline should name its version, or it can read `complete` before the first new worker has joined.
+	// Version The version to report on. The default is that of the group's rollout, or else the one whose workers started
+	// last. A pipeline should name its version, because it could otherwise read `complete` before the first new
+	// worker has joined.
 	Version *string `form:"version,omitempty" json:"version,omitempty"`
 }
 
@@ -3949,8 +3970,8 @@ type ClientInterface interface {
 
 	// GetLivez Check that the process is alive
 	//
-	// Returns 503 if the writer has worked on one change for 10 s, not counting waits for the store. It does not check
-	// the other parts. If it fails, restart the process.
+	// Returns 503 if the service has spent 10 s on one change, not counting waits for the store. It does not check the
+	// store or the bus. If it fails, restart the process.
 	//
 	// Corresponds with GET /livez (the `GetLivez` operationId).
 	GetLivez(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
@@ -3958,7 +3979,8 @@ type ClientInterface interface {
 	// GetReadyz Check that this replica can take traffic
 	//
 	// Returns 200 while the replica can serve. It returns 503 while the replica starts or stops, and after 15 s
-	// without reaching the leader. If it can tell that the leader works, that takes 3 to 5 s. `reasons` lists unavailable parts.
+	// without reaching the leader. If it can tell that other replicas still reach the leader, it returns 503 after 3
+	// to 5 s. `reasons` lists unavailable parts.
 	//
 	// Corresponds with GET /readyz (the `GetReadyz` operationId).
 	GetReadyz(ctx context.Context, params *GetReadyzParams, reqEditors ...RequestEditorFn) (*http.Response, error)
@@ -4010,7 +4032,7 @@ type ClientInterface interface {
 	// ListAudit List the changes that operators made
 	//
 	// The newest record comes first. The service stores each record together with its changes. A request that is
-	// refused or changes nothing has no record. A large request may have several.
+	// rejected or changes nothing leaves no record. A large request may have several.
 	//
 	// Corresponds with GET /v1/audit (the `ListAudit` operationId).
 	ListAudit(ctx context.Context, params *ListAuditParams, reqEditors ...RequestEditorFn) (*http.Response, error)
@@ -4108,9 +4130,9 @@ type ClientInterface interface {
 
 	// GetElection Read an election, or wait for its next change
 	//
-	// With `wait`, the service responds when the holder changes, the term ends or the time is up. A renewal is no
-	// change. To miss no change, pass the previous response's `version`. If that is outdated, the service responds at
-	// once.
+	// With `wait`, the service responds when the holder changes, the term ends or the time is up. A renewal does not
+	// count as a change. To miss no change, pass the previous response's `version`. If that is outdated, the service
+	// responds at once.
 	//
 	// Corresponds with GET /v1/elections/{name} (the `GetElection` operationId).
 	GetElection(ctx context.Context, name ElectionPath, params *GetElectionParams, reqEditors ...RequestEditorFn) (*http.Response, error)
@@ -4209,31 +4231,31 @@ type ClientInterface interface {
 
 	// ListGroups List groups with their counts
 	//
-	// The groups of the summary, by name and in pages.
+	// This lists the same groups as `GET /v1/summary`, sorted by name and in pages.
 	//
 	// Corresponds with GET /v1/groups (the `ListGroups` operationId).
 	ListGroups(ctx context.Context, params *ListGroupsParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// GetGroup Read a placed or watched group's settings, counts and health
 	//
-	// Unlike `GET /v1/workloads/{group}`, this also finds a group whose workers choose their own work. If nothing is
-	// declared or offered there, `counts` has the subscriptions that they report or have left.
+	// Unlike `GET /v1/workloads/{group}`, this also finds a group that has only watched workers. For such a group,
+	// `counts` has the subscriptions that its workers report or have left.
 	//
 	// Corresponds with GET /v1/groups/{group} (the `GetGroup` operationId).
 	GetGroup(ctx context.Context, group GroupPath, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// ListGroupSubscriptions List a placed or watched group's subscriptions
 	//
-	// The declared and offered ones come first. Those that workers have chosen follow, orphans included. If a group
-	// with such workers has over 10,000 subscriptions, `total` may count only a part.
+	// Declared and offered subscriptions come first, followed by the watched ones, including orphans. If a group with
+	// watched workers has over 10,000 subscriptions, `total` may count only some of them.
 	//
 	// Corresponds with GET /v1/groups/{group}/subscriptions (the `ListGroupSubscriptions` operationId).
 	ListGroupSubscriptions(ctx context.Context, group GroupPath, params *ListGroupSubscriptionsParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// GetGroupSubscription Read a placed or watched subscription, with its runs
 	//
-	// If workers choose their own work, a run lasts from the first heartbeat that names the subscription until the
-	// end of the worker's drain, or until the last heartbeat that names it.
+	// For watched work, a run begins with the first heartbeat that lists the subscription. It ends with the worker's
+	// drain, or with the last heartbeat that lists it.
 	//
 	// Corresponds with GET /v1/groups/{group}/subscriptions/{name} (the `GetGroupSubscription` operationId).
 	GetGroupSubscription(ctx context.Context, group GroupPath, name SubscriptionPath, reqEditors ...RequestEditorFn) (*http.Response, error)
@@ -4471,9 +4493,9 @@ type ClientInterface interface {
 
 	// CordonPeerWithBody Take a worker's subscriptions away, and leave it running
 	//
-	// The worker gets nothing new, and hands over as in a drain. It keeps each subscription that no other worker
-	// can safely take. The cordon outlasts a restart under the same id. It ends when you withdraw it, or the worker is forgotten.
-	// A worker that chooses its own work gets 409 `not-placed`.
+	// A cordoned worker gets no new subscriptions, and hands over its own as in a drain. It keeps each subscription
+	// that no other worker can safely take. The cordon survives a restart under the same id, and ends when you
+	// withdraw it or the worker is forgotten. For a watched worker, the request gets 409 `not-placed`.
 	//
 	// Takes any type of body and a specified content type.
 	//
@@ -4482,9 +4504,9 @@ type ClientInterface interface {
 
 	// CordonPeer Take a worker's subscriptions away, and leave it running
 	//
-	// The worker gets nothing new, and hands over as in a drain. It keeps each subscription that no other worker
-	// can safely take. The cordon outlasts a restart under the same id. It ends when you withdraw it, or the worker is forgotten.
-	// A worker that chooses its own work gets 409 `not-placed`.
+	// A cordoned worker gets no new subscriptions, and hands over its own as in a drain. It keeps each subscription
+	// that no other worker can safely take. The cordon survives a restart under the same id, and ends when you
+	// withdraw it or the worker is forgotten. For a watched worker, the request gets 409 `not-placed`.
 	//
 	// Takes a body of the `application/json` content type.
 	//
@@ -4824,7 +4846,7 @@ type ClientInterface interface {
 
 	// PutWorkloadWithBody Declare what should run
 	//
-	// Replaces the group's declaration. An omitted setting gets its default. If no worker serves a declared
+	// This replaces the group's workload, so an omitted setting returns to its default. If no worker runs a declared
 	// subscription for `alert_after_seconds`, the service emits `subscription.unserved`.
 	//
 	// Takes any type of body and a specified content type.
@@ -4834,7 +4856,7 @@ type ClientInterface interface {
 
 	// PutWorkload Declare what should run
 	//
-	// Replaces the group's declaration. An omitted setting gets its default. If no worker serves a declared
+	// This replaces the group's workload, so an omitted setting returns to its default. If no worker runs a declared
 	// subscription for `alert_after_seconds`, the service emits `subscription.unserved`.
 	//
 	// Takes a body of the `application/json` content type.
@@ -4885,14 +4907,15 @@ type ClientInterface interface {
 
 	// GetExplanation Explain a placement, or balancing
 	//
-	// The service runs its rules again, and changes nothing. The texts are for people, and may change.
+	// This evaluates the placement rules without changing anything. The texts are meant for people, and may change
+	// between versions.
 	//
 	// Corresponds with GET /v1/workloads/{group}/explanation (the `GetExplanation` operationId).
 	GetExplanation(ctx context.Context, group GroupPath, params *GetExplanationParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// ExportGroup Read all that is needed to restore or move a group
+	// ExportGroup Export a group, to restore or move it
 	//
-	// It has the workload, members, pauses, checkpoints and schedules as of one instant.
+	// The export has the workload, members, pauses, checkpoints and schedules as of one instant.
 	//
 	// Corresponds with GET /v1/workloads/{group}/export (the `ExportGroup` operationId).
 	ExportGroup(ctx context.Context, group GroupPath, reqEditors ...RequestEditorFn) (*http.Response, error)
@@ -4906,14 +4929,15 @@ type ClientInterface interface {
 
 	// ListFormerCheckpoints List the former values of a group's checkpoints
 	//
-	// Sorted by name. It has the newest value of each cause, which a subscription keeps for 30 days.
+	// A former value is a checkpoint that was removed or replaced. A subscription keeps the newest one of each cause
+	// for 30 days. The list is sorted by name.
 	//
 	// Corresponds with GET /v1/workloads/{group}/former-checkpoints (the `ListFormerCheckpoints` operationId).
 	ListFormerCheckpoints(ctx context.Context, group GroupPath, params *ListFormerCheckpointsParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// AcceptCheckpointsWithBody Keep the restored checkpoints, and end their alarm
 	//
-	// It ends the alarm `subscription.rewound`. No handler restarts, and the former values stay.
+	// This ends the alarm `subscription.rewound`. No handler restarts, and the former values are kept.
 	//
 	// Takes any type of body and a specified content type.
 	//
@@ -4922,25 +4946,27 @@ type ClientInterface interface {
 
 	// AcceptCheckpoints Keep the restored checkpoints, and end their alarm
 	//
-	// It ends the alarm `subscription.rewound`. No handler restarts, and the former values stay.
+	// This ends the alarm `subscription.rewound`. No handler restarts, and the former values are kept.
 	//
 	// Takes a body of the `application/json` content type.
 	//
 	// Corresponds with POST /v1/workloads/{group}/former-checkpoints/accept (the `AcceptCheckpoints` operationId).
 	AcceptCheckpoints(ctx context.Context, group GroupPath, body AcceptCheckpointsJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// UndoCheckpointsWithBody Bring former values back, and restart their handlers
+	// UndoCheckpointsWithBody Restore former checkpoint values, and restart their handlers
 	//
-	// Each value that it replaces becomes a former one, with the cause `undo`. Those are brought back only if `cause` names them.
+	// Each checkpoint that this replaces is kept as a former value, with the cause `undo`. A later call restores those
+	// only if its `cause` is `undo`.
 	//
 	// Takes any type of body and a specified content type.
 	//
 	// Corresponds with POST /v1/workloads/{group}/former-checkpoints/undo (the `UndoCheckpoints` operationId).
 	UndoCheckpointsWithBody(ctx context.Context, group GroupPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// UndoCheckpoints Bring former values back, and restart their handlers
+	// UndoCheckpoints Restore former checkpoint values, and restart their handlers
 	//
-	// Each value that it replaces becomes a former one, with the cause `undo`. Those are brought back only if `cause` names them.
+	// Each checkpoint that this replaces is kept as a former value, with the cause `undo`. A later call restores those
+	// only if its `cause` is `undo`.
 	//
 	// Takes a body of the `application/json` content type.
 	//
@@ -4949,9 +4975,10 @@ type ClientInterface interface {
 
 	// ImportGroupWithBody Import an export, and restart its handlers
 	//
-	// It adds members and pauses, and replaces configs, checkpoints and schedules. It removes no member, and ends no pause.
-	// A replaced checkpoint becomes a former value, with the cause `operator`. After an error, a part may be stored: repeat the call.
-	// Declare the export's workload last, or its names may start without their checkpoints.
+	// An import adds members and pauses, and replaces configs, checkpoints and schedules. It never removes a member or
+	// ends a pause. A replaced checkpoint is kept as a former value, with the cause `operator`. After an error, a part
+	// may have been stored, so repeat the call. Declare the export's workload only after the import, or its
+	// subscriptions may start without their checkpoints.
 	//
 	// Takes any type of body and a specified content type.
 	//
@@ -4960,9 +4987,10 @@ type ClientInterface interface {
 
 	// ImportGroup Import an export, and restart its handlers
 	//
-	// It adds members and pauses, and replaces configs, checkpoints and schedules. It removes no member, and ends no pause.
-	// A replaced checkpoint becomes a former value, with the cause `operator`. After an error, a part may be stored: repeat the call.
-	// Declare the export's workload last, or its names may start without their checkpoints.
+	// An import adds members and pauses, and replaces configs, checkpoints and schedules. It never removes a member or
+	// ends a pause. A replaced checkpoint is kept as a former value, with the cause `operator`. After an error, a part
+	// may have been stored, so repeat the call. Declare the export's workload only after the import, or its
+	// subscriptions may start without their checkpoints.
 	//
 	// Takes a body of the `application/json` content type.
 	//
@@ -4978,16 +5006,17 @@ type ClientInterface interface {
 
 	// GetOwners Read who serves each subscription, and at what address
 	//
-	// For routers. It lists the subscriptions in the phase `serving`, and changes at most ten times a second. It is a
-	// hint: the receiver of a request must check that it still has the subscription. An unknown group has no owners.
+	// Use this to route requests to a subscription's owner. It lists the subscriptions in the phase `serving`, and
+	// changes at most ten times a second. The map may be slightly out of date, so a worker that receives a request
+	// must check that it still owns the subscription. An unknown group has no owners.
 	//
 	// Corresponds with GET /v1/workloads/{group}/owners (the `GetOwners` operationId).
 	GetOwners(ctx context.Context, group GroupPath, params *GetOwnersParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// PauseSubscriptionsWithBody Pause a range or a whole group
 	//
-	// The same as pausing each subscription, but `all` keeps each pause that lasts longer. A name that the group gets
-	// later is not paused. After a 503, some may be paused already: repeat the request.
+	// This pauses each of the subscriptions. With `all`, an existing pause that lasts longer is kept. Subscriptions
+	// that are added later are not paused. After a 503, some may be paused already, so repeat the request.
 	//
 	// Takes any type of body and a specified content type.
 	//
@@ -4996,8 +5025,8 @@ type ClientInterface interface {
 
 	// PauseSubscriptions Pause a range or a whole group
 	//
-	// The same as pausing each subscription, but `all` keeps each pause that lasts longer. A name that the group gets
-	// later is not paused. After a 503, some may be paused already: repeat the request.
+	// This pauses each of the subscriptions. With `all`, an existing pause that lasts longer is kept. Subscriptions
+	// that are added later are not paused. After a 503, some may be paused already, so repeat the request.
 	//
 	// Takes a body of the `application/json` content type.
 	//
@@ -5026,7 +5055,8 @@ type ClientInterface interface {
 
 	// ResumeSubscriptionsWithBody Resume a range or a whole group
 	//
-	// The same as resuming each named subscription, which also forgets its bad runs. `all` only ends pauses.
+	// This resumes each named subscription, and clears its record of failed and crashed runs. With `all`, it only ends
+	// pauses.
 	//
 	// Takes any type of body and a specified content type.
 	//
@@ -5035,7 +5065,8 @@ type ClientInterface interface {
 
 	// ResumeSubscriptions Resume a range or a whole group
 	//
-	// The same as resuming each named subscription, which also forgets its bad runs. `all` only ends pauses.
+	// This resumes each named subscription, and clears its record of failed and crashed runs. With `all`, it only ends
+	// pauses.
 	//
 	// Takes a body of the `application/json` content type.
 	//
@@ -5044,8 +5075,9 @@ type ClientInterface interface {
 
 	// RetrySubscriptionsWithBody Retry failed subscriptions now
 	//
-	// Ends the wait after a failure, a rest after crashes, and the wait for an owner's return. The bad runs still count, so
-	// an alarm ends only when a run has lasted. Subscriptions that are paused or do not wait are skipped.
+	// This ends the backoff after a failure, the rest period after crashes, and the wait for an owner to return. The
+	// failed runs still count, so an alarm ends only when a run has stayed healthy. Subscriptions that are paused or
+	// are not waiting are skipped.
 	//
 	// Takes any type of body and a specified content type.
 	//
@@ -5054,34 +5086,38 @@ type ClientInterface interface {
 
 	// RetrySubscriptions Retry failed subscriptions now
 	//
-	// Ends the wait after a failure, a rest after crashes, and the wait for an owner's return. The bad runs still count, so
-	// an alarm ends only when a run has lasted. Subscriptions that are paused or do not wait are skipped.
+	// This ends the backoff after a failure, the rest period after crashes, and the wait for an owner to return. The
+	// failed runs still count, so an alarm ends only when a run has stayed healthy. Subscriptions that are paused or
+	// are not waiting are skipped.
 	//
 	// Takes a body of the `application/json` content type.
 	//
 	// Corresponds with POST /v1/workloads/{group}/retry (the `RetrySubscriptions` operationId).
 	RetrySubscriptions(ctx context.Context, group GroupPath, body RetrySubscriptionsJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetRollout Judge a rollout
+	// GetRollout Get the verdict on a rollout
 	//
-	// It compares the values of the label `version` among the workers that send `can_serve`. In a group without any,
-	// it compares the workers that choose their own work. Their `verdict` is never `failing`, and it is `complete` only
-	// when no old worker is left. `judgement` has the verdict without those two restrictions.
+	// The service compares the values of the label `version` among the group's placed workers, or among its watched
+	// workers if it has no placed ones.
+	//
+	// For watched work, `verdict` is never `failing`, and is `complete` only when no old worker is left. Read
+	// `judgement` for the verdict without those two restrictions.
 	//
 	// Corresponds with GET /v1/workloads/{group}/rollout (the `GetRollout` operationId).
 	GetRollout(ctx context.Context, group GroupPath, params *GetRolloutParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// ListRollouts List a group's rollouts
 	//
-	// The service keeps the last 20 for 90 days. A group's first version has none.
+	// The service keeps a group's last 20 rollouts for 90 days. The first version that a group runs does not count as
+	// a rollout.
 	//
 	// Corresponds with GET /v1/workloads/{group}/rollouts (the `ListRollouts` operationId).
 	ListRollouts(ctx context.Context, group GroupPath, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// RunStepsWithBody Run steps now
 	//
-	// Adds one step to each subscription, and leaves its schedule alone. Its `step.run_requested` is true until that step
-	// has succeeded. Subscriptions that are paused or have no `step` are skipped.
+	// This runs one extra step of each subscription, without changing its schedule. Its `step.run_requested` is true
+	// until that step has succeeded. Subscriptions that are paused or have no `step` are skipped.
 	//
 	// Takes any type of body and a specified content type.
 	//
@@ -5090,8 +5126,8 @@ type ClientInterface interface {
 
 	// RunSteps Run steps now
 	//
-	// Adds one step to each subscription, and leaves its schedule alone. Its `step.run_requested` is true until that step
-	// has succeeded. Subscriptions that are paused or have no `step` are skipped.
+	// This runs one extra step of each subscription, without changing its schedule. Its `step.run_requested` is true
+	// until that step has succeeded. Subscriptions that are paused or have no `step` are skipped.
 	//
 	// Takes a body of the `application/json` content type.
 	//
@@ -5100,15 +5136,15 @@ type ClientInterface interface {
 
 	// ListPlacements List a workload's subscriptions, with their owners
 	//
-	// Declared and offered subscriptions, by name.
+	// The list has the subscriptions that the workload declares or that workers offer, sorted by name.
 	//
 	// Corresponds with GET /v1/workloads/{group}/subscriptions (the `ListPlacements` operationId).
 	ListPlacements(ctx context.Context, group GroupPath, params *ListPlacementsParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// EditMembersWithBody Add, change and remove members
 	//
-	// For up to 1,000 names. Removing a name that is no member does nothing. The call is not atomic: after a 503, a part
-	// may be stored, so repeat it.
+	// One call may have up to 1,000 names. Removing a name that is not a member does nothing. The call is not atomic:
+	// after a 503, a part may have been stored, so repeat it.
 	//
 	// Takes any type of body and a specified content type.
 	//
@@ -5117,8 +5153,8 @@ type ClientInterface interface {
 
 	// EditMembers Add, change and remove members
 	//
-	// For up to 1,000 names. Removing a name that is no member does nothing. The call is not atomic: after a 503, a part
-	// may be stored, so repeat it.
+	// One call may have up to 1,000 names. Removing a name that is not a member does nothing. The call is not atomic:
+	// after a 503, a part may have been stored, so repeat it.
 	//
 	// Takes a body of the `application/json` content type.
 	//
@@ -5127,22 +5163,25 @@ type ClientInterface interface {
 
 	// DeleteMember Remove a member
 	//
-	// Its owner stops it, and its checkpoint becomes a former value, unless the workload or a worker lists it by name too.
+	// The member's owner stops it, and its checkpoint is kept as a former value. If the workload or a worker also
+	// lists the subscription by name, it keeps running.
 	//
 	// Corresponds with DELETE /v1/workloads/{group}/subscriptions/{name} (the `DeleteMember` operationId).
 	DeleteMember(ctx context.Context, group GroupPath, name SubscriptionPath, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// GetPlacement Read a subscription, with its runs
 	//
-	// A run is one grant to one worker. The response has the open run, if any, and the 20 that ended last.
+	// A run is the period in which one worker owns the subscription. The response has the current run, if any, and the
+	// 20 that ended last.
 	//
 	// Corresponds with GET /v1/workloads/{group}/subscriptions/{name} (the `GetPlacement` operationId).
 	GetPlacement(ctx context.Context, group GroupPath, name SubscriptionPath, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// PutMemberWithBody Add a member, or replace its config
 	//
-	// A member is a declared subscription with a record of its own. Workers offer it with an open range such as
-	// `tenant-{..}`. Another config restarts it on the same worker. Replacing or deleting the workload keeps the members.
+	// A member is a subscription that is added to a group individually, optionally with a config. Workers offer to run
+	// members with an open range such as `tenant-{..}`. Changing the config restarts the member on the same worker.
+	// Replacing or deleting the workload keeps the members.
 	//
 	// Takes any type of body and a specified content type.
 	//
@@ -5151,8 +5190,9 @@ type ClientInterface interface {
 
 	// PutMember Add a member, or replace its config
 	//
-	// A member is a declared subscription with a record of its own. Workers offer it with an open range such as
-	// `tenant-{..}`. Another config restarts it on the same worker. Replacing or deleting the workload keeps the members.
+	// A member is a subscription that is added to a group individually, optionally with a config. Workers offer to run
+	// members with an open range such as `tenant-{..}`. Changing the config restarts the member on the same worker.
+	// Replacing or deleting the workload keeps the members.
 	//
 	// Takes a body of the `application/json` content type.
 	//
@@ -5169,9 +5209,9 @@ type ClientInterface interface {
 
 	// MoveSubscriptionWithBody Move a subscription to another worker, and keep it there
 	//
-	// The response comes when the move has begun. A staged worker prepares first. Balancing then leaves the subscription
-	// alone, until it next loses its owner or you resume it. With its owner as `to`, it only stays there. If the move is
-	// impossible, the request gets 409 `unmovable`.
+	// The service responds when the move has begun. A staged worker prepares the subscription first. Balancing then
+	// leaves the subscription alone, until it next loses its owner or you resume it. If `to` is the current owner, the
+	// subscription is only pinned there. If the move is impossible, the request gets 409 `unmovable`.
 	//
 	// Takes any type of body and a specified content type.
 	//
@@ -5180,9 +5220,9 @@ type ClientInterface interface {
 
 	// MoveSubscription Move a subscription to another worker, and keep it there
 	//
-	// The response comes when the move has begun. A staged worker prepares first. Balancing then leaves the subscription
-	// alone, until it next loses its owner or you resume it. With its owner as `to`, it only stays there. If the move is
-	// impossible, the request gets 409 `unmovable`.
+	// The service responds when the move has begun. A staged worker prepares the subscription first. Balancing then
+	// leaves the subscription alone, until it next loses its owner or you resume it. If `to` is the current owner, the
+	// subscription is only pinned there. If the move is impossible, the request gets 409 `unmovable`.
 	//
 	// Takes a body of the `application/json` content type.
 	//
@@ -5191,8 +5231,8 @@ type ClientInterface interface {
 
 	// PauseSubscriptionWithBody Pause a subscription
 	//
-	// The owner must stop the subscription. The service refuses claims on it, and turns its alarm off. It does not
-	// notify a worker that sends no `can_serve`. A second pause replaces the reason and the end.
+	// The owner must stop the subscription. The service rejects claims on it, and raises no alarm for it. A watched
+	// worker is not told about the pause. A second pause replaces the reason and the end of the first.
 	//
 	// Takes any type of body and a specified content type.
 	//
@@ -5201,8 +5241,8 @@ type ClientInterface interface {
 
 	// PauseSubscription Pause a subscription
 	//
-	// The owner must stop the subscription. The service refuses claims on it, and turns its alarm off. It does not
-	// notify a worker that sends no `can_serve`. A second pause replaces the reason and the end.
+	// The owner must stop the subscription. The service rejects claims on it, and raises no alarm for it. A watched
+	// worker is not told about the pause. A second pause replaces the reason and the end of the first.
 	//
 	// Takes a body of the `application/json` content type.
 	//
@@ -5211,7 +5251,8 @@ type ClientInterface interface {
 
 	// ResumeSubscription Resume a subscription
 	//
-	// Returns it to normal. Its pause, pin, rest and waits end, and the service forgets its bad runs.
+	// This ends the subscription's pause, pin, rest period and backoff, and clears its record of failed and crashed
+	// runs.
 	//
 	// Corresponds with POST /v1/workloads/{group}/subscriptions/{name}/resume (the `ResumeSubscription` operationId).
 	ResumeSubscription(ctx context.Context, group GroupPath, name SubscriptionPath, reqEditors ...RequestEditorFn) (*http.Response, error)
@@ -5234,8 +5275,8 @@ func (c *Client) GetHealthz(ctx context.Context, reqEditors ...RequestEditorFn) 
 
 // GetLivez Check that the process is alive
 //
-// Returns 503 if the writer has worked on one change for 10 s, not counting waits for the store. It does not check
-// the other parts. If it fails, restart the process.
+// Returns 503 if the service has spent 10 s on one change, not counting waits for the store. It does not check the
+// store or the bus. If it fails, restart the process.
 //
 // Corresponds with GET /livez (the `GetLivez` operationId).
 func (c *Client) GetLivez(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -5253,7 +5294,8 @@ func (c *Client) GetLivez(ctx context.Context, reqEditors ...RequestEditorFn) (*
 // GetReadyz Check that this replica can take traffic
 //
 // Returns 200 while the replica can serve. It returns 503 while the replica starts or stops, and after 15 s
-// without reaching the leader. If it can tell that the leader works, that takes 3 to 5 s. `reasons` lists unavailable parts.
+// without reaching the leader. If it can tell that other replicas still reach the leader, it returns 503 after 3
+// to 5 s. `reasons` lists unavailable parts.
 //
 // Corresponds with GET /readyz (the `GetReadyz` operationId).
 func (c *Client) GetReadyz(ctx context.Context, params *GetReadyzParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -5365,7 +5407,7 @@ func (c *Client) AcknowledgeAssignment(ctx context.Context, id IDPath, reqEditor
 // ListAudit List the changes that operators made
 //
 // The newest record comes first. The service stores each record together with its changes. A request that is
-// refused or changes nothing has no record. A large request may have several.
+// rejected or changes nothing leaves no record. A large request may have several.
 //
 // Corresponds with GET /v1/audit (the `ListAudit` operationId).
 func (c *Client) ListAudit(ctx context.Context, params *ListAuditParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -5563,9 +5605,9 @@ func (c *Client) ListElections(ctx context.Context, params *ListElectionsParams,
 
 // GetElection Read an election, or wait for its next change
 //
-// With `wait`, the service responds when the holder changes, the term ends or the time is up. A renewal is no
-// change. To miss no change, pass the previous response's `version`. If that is outdated, the service responds at
-// once.
+// With `wait`, the service responds when the holder changes, the term ends or the time is up. A renewal does not
+// count as a change. To miss no change, pass the previous response's `version`. If that is outdated, the service
+// responds at once.
 //
 // Corresponds with GET /v1/elections/{name} (the `GetElection` operationId).
 func (c *Client) GetElection(ctx context.Context, name ElectionPath, params *GetElectionParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -5744,7 +5786,7 @@ func (c *Client) ListEvents(ctx context.Context, params *ListEventsParams, reqEd
 
 // ListGroups List groups with their counts
 //
-// The groups of the summary, by name and in pages.
+// This lists the same groups as `GET /v1/summary`, sorted by name and in pages.
 //
 // Corresponds with GET /v1/groups (the `ListGroups` operationId).
 func (c *Client) ListGroups(ctx context.Context, params *ListGroupsParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -5761,8 +5803,8 @@ func (c *Client) ListGroups(ctx context.Context, params *ListGroupsParams, reqEd
 
 // GetGroup Read a placed or watched group's settings, counts and health
 //
-// Unlike `GET /v1/workloads/{group}`, this also finds a group whose workers choose their own work. If nothing is
-// declared or offered there, `counts` has the subscriptions that they report or have left.
+// Unlike `GET /v1/workloads/{group}`, this also finds a group that has only watched workers. For such a group,
+// `counts` has the subscriptions that its workers report or have left.
 //
 // Corresponds with GET /v1/groups/{group} (the `GetGroup` operationId).
 func (c *Client) GetGroup(ctx context.Context, group GroupPath, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -5779,8 +5821,8 @@ func (c *Client) GetGroup(ctx context.Context, group GroupPath, reqEditors ...Re
 
 // ListGroupSubscriptions List a placed or watched group's subscriptions
 //
-// The declared and offered ones come first. Those that workers have chosen follow, orphans included. If a group
-// with such workers has over 10,000 subscriptions, `total` may count only a part.
+// Declared and offered subscriptions come first, followed by the watched ones, including orphans. If a group with
+// watched workers has over 10,000 subscriptions, `total` may count only some of them.
 //
 // Corresponds with GET /v1/groups/{group}/subscriptions (the `ListGroupSubscriptions` operationId).
 func (c *Client) ListGroupSubscriptions(ctx context.Context, group GroupPath, params *ListGroupSubscriptionsParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -5797,8 +5839,8 @@ func (c *Client) ListGroupSubscriptions(ctx context.Context, group GroupPath, pa
 
 // GetGroupSubscription Read a placed or watched subscription, with its runs
 //
-// If workers choose their own work, a run lasts from the first heartbeat that names the subscription until the
-// end of the worker's drain, or until the last heartbeat that names it.
+// For watched work, a run begins with the first heartbeat that lists the subscription. It ends with the worker's
+// drain, or with the last heartbeat that lists it.
 //
 // Corresponds with GET /v1/groups/{group}/subscriptions/{name} (the `GetGroupSubscription` operationId).
 func (c *Client) GetGroupSubscription(ctx context.Context, group GroupPath, name SubscriptionPath, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -6256,9 +6298,9 @@ func (c *Client) UncordonPeer(ctx context.Context, instanceID InstanceIDPath, pa
 
 // CordonPeerWithBody Take a worker's subscriptions away, and leave it running
 //
-// The worker gets nothing new, and hands over as in a drain. It keeps each subscription that no other worker
-// can safely take. The cordon outlasts a restart under the same id. It ends when you withdraw it, or the worker is forgotten.
-// A worker that chooses its own work gets 409 `not-placed`.
+// A cordoned worker gets no new subscriptions, and hands over its own as in a drain. It keeps each subscription
+// that no other worker can safely take. The cordon survives a restart under the same id, and ends when you
+// withdraw it or the worker is forgotten. For a watched worker, the request gets 409 `not-placed`.
 //
 // Takes any type of body and a specified content type.
 //
@@ -6277,9 +6319,9 @@ func (c *Client) CordonPeerWithBody(ctx context.Context, instanceID InstanceIDPa
 
 // CordonPeer Take a worker's subscriptions away, and leave it running
 //
-// The worker gets nothing new, and hands over as in a drain. It keeps each subscription that no other worker
-// can safely take. The cordon outlasts a restart under the same id. It ends when you withdraw it, or the worker is forgotten.
-// A worker that chooses its own work gets 409 `not-placed`.
+// A cordoned worker gets no new subscriptions, and hands over its own as in a drain. It keeps each subscription
+// that no other worker can safely take. The cordon survives a restart under the same id, and ends when you
+// withdraw it or the worker is forgotten. For a watched worker, the request gets 409 `not-placed`.
 //
 // Takes a body of the `application/json` content type.
 //
@@ -6959,7 +7001,7 @@ func (c *Client) GetWorkload(ctx context.Context, group GroupPath, reqEditors ..
 
 // PutWorkloadWithBody Declare what should run
 //
-// Replaces the group's declaration. An omitted setting gets its default. If no worker serves a declared
+// This replaces the group's workload, so an omitted setting returns to its default. If no worker runs a declared
 // subscription for `alert_after_seconds`, the service emits `subscription.unserved`.
 //
 // Takes any type of body and a specified content type.
@@ -6979,7 +7021,7 @@ func (c *Client) PutWorkloadWithBody(ctx context.Context, group GroupPath, param
 
 // PutWorkload Declare what should run
 //
-// Replaces the group's declaration. An omitted setting gets its default. If no worker serves a declared
+// This replaces the group's workload, so an omitted setting returns to its default. If no worker runs a declared
 // subscription for `alert_after_seconds`, the service emits `subscription.unserved`.
 //
 // Takes a body of the `application/json` content type.
@@ -7090,7 +7132,8 @@ func (c *Client) SetCheckpoint(ctx context.Context, group GroupPath, name Subscr
 
 // GetExplanation Explain a placement, or balancing
 //
-// The service runs its rules again, and changes nothing. The texts are for people, and may change.
+// This evaluates the placement rules without changing anything. The texts are meant for people, and may change
+// between versions.
 //
 // Corresponds with GET /v1/workloads/{group}/explanation (the `GetExplanation` operationId).
 func (c *Client) GetExplanation(ctx context.Context, group GroupPath, params *GetExplanationParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -7105,9 +7148,9 @@ func (c *Client) GetExplanation(ctx context.Context, group GroupPath, params *Ge
 	return c.Client.Do(req)
 }
 
-// ExportGroup Read all that is needed to restore or move a group
+// ExportGroup Export a group, to restore or move it
 //
-// It has the workload, members, pauses, checkpoints and schedules as of one instant.
+// The export has the workload, members, pauses, checkpoints and schedules as of one instant.
 //
 // Corresponds with GET /v1/workloads/{group}/export (the `ExportGroup` operationId).
 func (c *Client) ExportGroup(ctx context.Context, group GroupPath, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -7141,7 +7184,8 @@ func (c *Client) ExportGroupWithFormer(ctx context.Context, group GroupPath, req
 
 // ListFormerCheckpoints List the former values of a group's checkpoints
 //
-// Sorted by name. It has the newest value of each cause, which a subscription keeps for 30 days.
+// A former value is a checkpoint that was removed or replaced. A subscription keeps the newest one of each cause
+// for 30 days. The list is sorted by name.
 //
 // Corresponds with GET /v1/workloads/{group}/former-checkpoints (the `ListFormerCheckpoints` operationId).
 func (c *Client) ListFormerCheckpoints(ctx context.Context, group GroupPath, params *ListFormerCheckpointsParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -7158,7 +7202,7 @@ func (c *Client) ListFormerCheckpoints(ctx context.Context, group GroupPath, par
 
 // AcceptCheckpointsWithBody Keep the restored checkpoints, and end their alarm
 //
-// It ends the alarm `subscription.rewound`. No handler restarts, and the former values stay.
+// This ends the alarm `subscription.rewound`. No handler restarts, and the former values are kept.
 //
 // Takes any type of body and a specified content type.
 //
@@ -7177,7 +7221,7 @@ func (c *Client) AcceptCheckpointsWithBody(ctx context.Context, group GroupPath,
 
 // AcceptCheckpoints Keep the restored checkpoints, and end their alarm
 //
-// It ends the alarm `subscription.rewound`. No handler restarts, and the former values stay.
+// This ends the alarm `subscription.rewound`. No handler restarts, and the former values are kept.
 //
 // Takes a body of the `application/json` content type.
 //
@@ -7194,9 +7238,10 @@ func (c *Client) AcceptCheckpoints(ctx context.Context, group GroupPath, body Ac
 	return c.Client.Do(req)
 }
 
-// UndoCheckpointsWithBody Bring former values back, and restart their handlers
+// UndoCheckpointsWithBody Restore former checkpoint values, and restart their handlers
 //
-// Each value that it replaces becomes a former one, with the cause `undo`. Those are brought back only if `cause` names them.
+// Each checkpoint that this replaces is kept as a former value, with the cause `undo`. A later call restores those
+// only if its `cause` is `undo`.
 //
 // Takes any type of body and a specified content type.
 //
@@ -7213,9 +7258,10 @@ func (c *Client) UndoCheckpointsWithBody(ctx context.Context, group GroupPath, c
 	return c.Client.Do(req)
 }
 
-// UndoCheckpoints Bring former values back, and restart their handlers
+// UndoCheckpoints Restore former checkpoint values, and restart their handlers
 //
-// Each value that it replaces becomes a former one, with the cause `undo`. Those are brought back only if `cause` names them.
+// Each checkpoint that this replaces is kept as a former value, with the cause `undo`. A later call restores those
+// only if its `cause` is `undo`.
 //
 // Takes a body of the `application/json` content type.
 //
@@ -7234,9 +7280,10 @@ func (c *Client) UndoCheckpoints(ctx context.Context, group GroupPath, body Undo
 
 // ImportGroupWithBody Import an export, and restart its handlers
 //
-// It adds members and pauses, and replaces configs, checkpoints and schedules. It removes no member, and ends no pause.
-// A replaced checkpoint becomes a former value, with the cause `operator`. After an error, a part may be stored: repeat the call.
-// Declare the export's workload last, or its names may start without their checkpoints.
+// An import adds members and pauses, and replaces configs, checkpoints and schedules. It never removes a member or
+// ends a pause. A replaced checkpoint is kept as a former value, with the cause `operator`. After an error, a part
+// may have been stored, so repeat the call. Declare the export's workload only after the import, or its
+// subscriptions may start without their checkpoints.
 //
 // Takes any type of body and a specified content type.
 //
@@ -7255,9 +7302,10 @@ func (c *Client) ImportGroupWithBody(ctx context.Context, group GroupPath, conte
 
 // ImportGroup Import an export, and restart its handlers
 //
-// It adds members and pauses, and replaces configs, checkpoints and schedules. It removes no member, and ends no pause.
-// A replaced checkpoint becomes a former value, with the cause `operator`. After an error, a part may be stored: repeat the call.
-// Declare the export's workload last, or its names may start without their checkpoints.
+// An import adds members and pauses, and replaces configs, checkpoints and schedules. It never removes a member or
+// ends a pause. A replaced checkpoint is kept as a former value, with the cause `operator`. After an error, a part
+// may have been stored, so repeat the call. Declare the export's workload only after the import, or its
+// subscriptions may start without their checkpoints.
 //
 // Takes a body of the `application/json` content type.
 //
@@ -7293,8 +7341,9 @@ func (c *Client) ListMembers(ctx context.Context, group GroupPath, params *ListM
 
 // GetOwners Read who serves each subscription, and at what address
 //
-// For routers. It lists the subscriptions in the phase `serving`, and changes at most ten times a second. It is a
-// hint: the receiver of a request must check that it still has the subscription. An unknown group has no owners.
+// Use this to route requests to a subscription's owner. It lists the subscriptions in the phase `serving`, and
+// changes at most ten times a second. The map may be slightly out of date, so a worker that receives a request
+// must check that it still owns the subscription. An unknown group has no owners.
 //
 // Corresponds with GET /v1/workloads/{group}/owners (the `GetOwners` operationId).
 func (c *Client) GetOwners(ctx context.Context, group GroupPath, params *GetOwnersParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -7311,8 +7360,8 @@ func (c *Client) GetOwners(ctx context.Context, group GroupPath, params *GetOwne
 
 // PauseSubscriptionsWithBody Pause a range or a whole group
 //
-// The same as pausing each subscription, but `all` keeps each pause that lasts longer. A name that the group gets
-// later is not paused. After a 503, some may be paused already: repeat the request.
+// This pauses each of the subscriptions. With `all`, an existing pause that lasts longer is kept. Subscriptions
+// that are added later are not paused. After a 503, some may be paused already, so repeat the request.
 //
 // Takes any type of body and a specified content type.
 //
@@ -7331,8 +7380,8 @@ func (c *Client) PauseSubscriptionsWithBody(ctx context.Context, group GroupPath
 
 // PauseSubscriptions Pause a range or a whole group
 //
-// The same as pausing each subscription, but `all` keeps each pause that lasts longer. A name that the group gets
-// later is not paused. After a 503, some may be paused already: repeat the request.
+// This pauses each of the subscriptions. With `all`, an existing pause that lasts longer is kept. Subscriptions
+// that are added later are not paused. After a 503, some may be paused already, so repeat the request.
 //
 // Takes a body of the `application/json` content type.
 //
@@ -7391,7 +7440,8 @@ func (c *Client) RestartSubscriptions(ctx context.Context, group GroupPath, body
 
 // ResumeSubscriptionsWithBody Resume a range or a whole group
 //
-// The same as resuming each named subscription, which also forgets its bad runs. `all` only ends pauses.
+// This resumes each named subscription, and clears its record of failed and crashed runs. With `all`, it only ends
+// pauses.
 //
 // Takes any type of body and a specified content type.
 //
@@ -7410,7 +7460,8 @@ func (c *Client) ResumeSubscriptionsWithBody(ctx context.Context, group GroupPat
 
 // ResumeSubscriptions Resume a range or a whole group
 //
-// The same as resuming each named subscription, which also forgets its bad runs. `all` only ends pauses.
+// This resumes each named subscription, and clears its record of failed and crashed runs. With `all`, it only ends
+// pauses.
 //
 // Takes a body of the `application/json` content type.
 //
@@ -7429,8 +7480,9 @@ func (c *Client) ResumeSubscriptions(ctx context.Context, group GroupPath, body 
 
 // RetrySubscriptionsWithBody Retry failed subscriptions now
 //
-// Ends the wait after a failure, a rest after crashes, and the wait for an owner's return. The bad runs still count, so
-// an alarm ends only when a run has lasted. Subscriptions that are paused or do not wait are skipped.
+// This ends the backoff after a failure, the rest period after crashes, and the wait for an owner to return. The
+// failed runs still count, so an alarm ends only when a run has stayed healthy. Subscriptions that are paused or
+// are not waiting are skipped.
 //
 // Takes any type of body and a specified content type.
 //
@@ -7449,8 +7501,9 @@ func (c *Client) RetrySubscriptionsWithBody(ctx context.Context, group GroupPath
 
 // RetrySubscriptions Retry failed subscriptions now
 //
-// Ends the wait after a failure, a rest after crashes, and the wait for an owner's return. The bad runs still count, so
-// an alarm ends only when a run has lasted. Subscriptions that are paused or do not wait are skipped.
+// This ends the backoff after a failure, the rest period after crashes, and the wait for an owner to return. The
+// failed runs still count, so an alarm ends only when a run has stayed healthy. Subscriptions that are paused or
+// are not waiting are skipped.
 //
 // Takes a body of the `application/json` content type.
 //
@@ -7467,11 +7520,13 @@ func (c *Client) RetrySubscriptions(ctx context.Context, group GroupPath, body R
 	return c.Client.Do(req)
 }
 
-// GetRollout Judge a rollout
+// GetRollout Get the verdict on a rollout
 //
-// It compares the values of the label `version` among the workers that send `can_serve`. In a group without any,
-// it compares the workers that choose their own work. Their `verdict` is never `failing`, and it is `complete` only
-// when no old worker is left. `judgement` has the verdict without those two restrictions.
+// The service compares the values of the label `version` among the group's placed workers, or among its watched
+// workers if it has no placed ones.
+//
+// For watched work, `verdict` is never `failing`, and is `complete` only when no old worker is left. Read
+// `judgement` for the verdict without those two restrictions.
 //
 // Corresponds with GET /v1/workloads/{group}/rollout (the `GetRollout` operationId).
 func (c *Client) GetRollout(ctx context.Context, group GroupPath, params *GetRolloutParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -7488,7 +7543,8 @@ func (c *Client) GetRollout(ctx context.Context, group GroupPath, params *GetRol
 
 // ListRollouts List a group's rollouts
 //
-// The service keeps the last 20 for 90 days. A group's first version has none.
+// The service keeps a group's last 20 rollouts for 90 days. The first version that a group runs does not count as
+// a rollout.
 //
 // Corresponds with GET /v1/workloads/{group}/rollouts (the `ListRollouts` operationId).
 func (c *Client) ListRollouts(ctx context.Context, group GroupPath, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -7505,8 +7561,8 @@ func (c *Client) ListRollouts(ctx context.Context, group GroupPath, reqEditors .
 
 // RunStepsWithBody Run steps now
 //
-// Adds one step to each subscription, and leaves its schedule alone. Its `step.run_requested` is true until that step
-// has succeeded. Subscriptions that are paused or have no `step` are skipped.
+// This runs one extra step of each subscription, without changing its schedule. Its `step.run_requested` is true
+// until that step has succeeded. Subscriptions that are paused or have no `step` are skipped.
 //
 // Takes any type of body and a specified content type.
 //
@@ -7525,8 +7581,8 @@ func (c *Client) RunStepsWithBody(ctx context.Context, group GroupPath, contentT
 
 // RunSteps Run steps now
 //
-// Adds one step to each subscription, and leaves its schedule alone. Its `step.run_requested` is true until that step
-// has succeeded. Subscriptions that are paused or have no `step` are skipped.
+// This runs one extra step of each subscription, without changing its schedule. Its `step.run_requested` is true
+// until that step has succeeded. Subscriptions that are paused or have no `step` are skipped.
 //
 // Takes a body of the `application/json` content type.
 //
@@ -7545,7 +7601,7 @@ func (c *Client) RunSteps(ctx context.Context, group GroupPath, body RunStepsJSO
 
 // ListPlacements List a workload's subscriptions, with their owners
 //
-// Declared and offered subscriptions, by name.
+// The list has the subscriptions that the workload declares or that workers offer, sorted by name.
 //
 // Corresponds with GET /v1/workloads/{group}/subscriptions (the `ListPlacements` operationId).
 func (c *Client) ListPlacements(ctx context.Context, group GroupPath, params *ListPlacementsParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -7562,8 +7618,8 @@ func (c *Client) ListPlacements(ctx context.Context, group GroupPath, params *Li
 
 // EditMembersWithBody Add, change and remove members
 //
-// For up to 1,000 names. Removing a name that is no member does nothing. The call is not atomic: after a 503, a part
-// may be stored, so repeat it.
+// One call may have up to 1,000 names. Removing a name that is not a member does nothing. The call is not atomic:
+// after a 503, a part may have been stored, so repeat it.
 //
 // Takes any type of body and a specified content type.
 //
@@ -7582,8 +7638,8 @@ func (c *Client) EditMembersWithBody(ctx context.Context, group GroupPath, conte
 
 // EditMembers Add, change and remove members
 //
-// For up to 1,000 names. Removing a name that is no member does nothing. The call is not atomic: after a 503, a part
-// may be stored, so repeat it.
+// One call may have up to 1,000 names. Removing a name that is not a member does nothing. The call is not atomic:
+// after a 503, a part may have been stored, so repeat it.
 //
 // Takes a body of the `application/json` content type.
 //
@@ -7602,7 +7658,8 @@ func (c *Client) EditMembers(ctx context.Context, group GroupPath, body EditMemb
 
 // DeleteMember Remove a member
 //
-// Its owner stops it, and its checkpoint becomes a former value, unless the workload or a worker lists it by name too.
+// The member's owner stops it, and its checkpoint is kept as a former value. If the workload or a worker also
+// lists the subscription by name, it keeps running.
 //
 // Corresponds with DELETE /v1/workloads/{group}/subscriptions/{name} (the `DeleteMember` operationId).
 func (c *Client) DeleteMember(ctx context.Context, group GroupPath, name SubscriptionPath, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -7619,7 +7676,8 @@ func (c *Client) DeleteMember(ctx context.Context, group GroupPath, name Subscri
 
 // GetPlacement Read a subscription, with its runs
 //
-// A run is one grant to one worker. The response has the open run, if any, and the 20 that ended last.
+// A run is the period in which one worker owns the subscription. The response has the current run, if any, and the
+// 20 that ended last.
 //
 // Corresponds with GET /v1/workloads/{group}/subscriptions/{name} (the `GetPlacement` operationId).
 func (c *Client) GetPlacement(ctx context.Context, group GroupPath, name SubscriptionPath, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -7636,8 +7694,9 @@ func (c *Client) GetPlacement(ctx context.Context, group GroupPath, name Subscri
 
 // PutMemberWithBody Add a member, or replace its config
 //
-// A member is a declared subscription with a record of its own. Workers offer it with an open range such as
-// `tenant-{..}`. Another config restarts it on the same worker. Replacing or deleting the workload keeps the members.
+// A member is a subscription that is added to a group individually, optionally with a config. Workers offer to run
+// members with an open range such as `tenant-{..}`. Changing the config restarts the member on the same worker.
+// Replacing or deleting the workload keeps the members.
 //
 // Takes any type of body and a specified content type.
 //
@@ -7656,8 +7715,9 @@ func (c *Client) PutMemberWithBody(ctx context.Context, group GroupPath, name Su
 
 // PutMember Add a member, or replace its config
 //
-// A member is a declared subscription with a record of its own. Workers offer it with an open range such as
-// `tenant-{..}`. Another config restarts it on the same worker. Replacing or deleting the workload keeps the members.
+// A member is a subscription that is added to a group individually, optionally with a config. Workers offer to run
+// members with an open range such as `tenant-{..}`. Changing the config restarts the member on the same worker.
+// Replacing or deleting the workload keeps the members.
 //
 // Takes a body of the `application/json` content type.
 //
@@ -7694,9 +7754,9 @@ func (c *Client) ForceHandover(ctx context.Context, group GroupPath, name Subscr
 
 // MoveSubscriptionWithBody Move a subscription to another worker, and keep it there
 //
-// The response comes when the move has begun. A staged worker prepares first. Balancing then leaves the subscription
-// alone, until it next loses its owner or you resume it. With its owner as `to`, it only stays there. If the move is
-// impossible, the request gets 409 `unmovable`.
+// The service responds when the move has begun. A staged worker prepares the subscription first. Balancing then
+// leaves the subscription alone, until it next loses its owner or you resume it. If `to` is the current owner, the
+// subscription is only pinned there. If the move is impossible, the request gets 409 `unmovable`.
 //
 // Takes any type of body and a specified content type.
 //
@@ -7715,9 +7775,9 @@ func (c *Client) MoveSubscriptionWithBody(ctx context.Context, group GroupPath, 
 
 // MoveSubscription Move a subscription to another worker, and keep it there
 //
-// The response comes when the move has begun. A staged worker prepares first. Balancing then leaves the subscription
-// alone, until it next loses its owner or you resume it. With its owner as `to`, it only stays there. If the move is
-// impossible, the request gets 409 `unmovable`.
+// The service responds when the move has begun. A staged worker prepares the subscription first. Balancing then
+// leaves the subscription alone, until it next loses its owner or you resume it. If `to` is the current owner, the
+// subscription is only pinned there. If the move is impossible, the request gets 409 `unmovable`.
 //
 // Takes a body of the `application/json` content type.
 //
@@ -7736,8 +7796,8 @@ func (c *Client) MoveSubscription(ctx context.Context, group GroupPath, name Sub
 
 // PauseSubscriptionWithBody Pause a subscription
 //
-// The owner must stop the subscription. The service refuses claims on it, and turns its alarm off. It does not
-// notify a worker that sends no `can_serve`. A second pause replaces the reason and the end.
+// The owner must stop the subscription. The service rejects claims on it, and raises no alarm for it. A watched
+// worker is not told about the pause. A second pause replaces the reason and the end of the first.
 //
 // Takes any type of body and a specified content type.
 //
@@ -7756,8 +7816,8 @@ func (c *Client) PauseSubscriptionWithBody(ctx context.Context, group GroupPath,
 
 // PauseSubscription Pause a subscription
 //
-// The owner must stop the subscription. The service refuses claims on it, and turns its alarm off. It does not
-// notify a worker that sends no `can_serve`. A second pause replaces the reason and the end.
+// The owner must stop the subscription. The service rejects claims on it, and raises no alarm for it. A watched
+// worker is not told about the pause. A second pause replaces the reason and the end of the first.
 //
 // Takes a body of the `application/json` content type.
 //
@@ -7776,7 +7836,8 @@ func (c *Client) PauseSubscription(ctx context.Context, group GroupPath, name Su
 
 // ResumeSubscription Resume a subscription
 //
-// Returns it to normal. Its pause, pin, rest and waits end, and the service forgets its bad runs.
+// This ends the subscription's pause, pin, rest period and backoff, and clears its record of failed and crashed
+// runs.
 //
 // Corresponds with POST /v1/workloads/{group}/subscriptions/{name}/resume (the `ResumeSubscription` operationId).
 func (c *Client) ResumeSubscription(ctx context.Context, group GroupPath, name SubscriptionPath, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -13214,8 +13275,8 @@ type ClientWithResponsesInterface interface {
 
 	// GetLivezWithResponse Check that the process is alive
 	//
-	// Returns 503 if the writer has worked on one change for 10 s, not counting waits for the store. It does not check
-	// the other parts. If it fails, restart the process.
+	// Returns 503 if the service has spent 10 s on one change, not counting waits for the store. It does not check the
+	// store or the bus. If it fails, restart the process.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -13225,7 +13286,8 @@ type ClientWithResponsesInterface interface {
 	// GetReadyzWithResponse Check that this replica can take traffic
 	//
 	// Returns 200 while the replica can serve. It returns 503 while the replica starts or stops, and after 15 s
-	// without reaching the leader. If it can tell that the leader works, that takes 3 to 5 s. `reasons` lists unavailable parts.
+	// without reaching the leader. If it can tell that other replicas still reach the leader, it returns 503 after 3
+	// to 5 s. `reasons` lists unavailable parts.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -13285,7 +13347,7 @@ type ClientWithResponsesInterface interface {
 	// ListAuditWithResponse List the changes that operators made
 	//
 	// The newest record comes first. The service stores each record together with its changes. A request that is
-	// refused or changes nothing has no record. A large request may have several.
+	// rejected or changes nothing leaves no record. A large request may have several.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -13399,9 +13461,9 @@ type ClientWithResponsesInterface interface {
 
 	// GetElectionWithResponse Read an election, or wait for its next change
 	//
-	// With `wait`, the service responds when the holder changes, the term ends or the time is up. A renewal is no
-	// change. To miss no change, pass the previous response's `version`. If that is outdated, the service responds at
-	// once.
+	// With `wait`, the service responds when the holder changes, the term ends or the time is up. A renewal does not
+	// count as a change. To miss no change, pass the previous response's `version`. If that is outdated, the service
+	// responds at once.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -13504,7 +13566,7 @@ type ClientWithResponsesInterface interface {
 
 	// ListGroupsWithResponse List groups with their counts
 	//
-	// The groups of the summary, by name and in pages.
+	// This lists the same groups as `GET /v1/summary`, sorted by name and in pages.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -13513,8 +13575,8 @@ type ClientWithResponsesInterface interface {
 
 	// GetGroupWithResponse Read a placed or watched group's settings, counts and health
 	//
-	// Unlike `GET /v1/workloads/{group}`, this also finds a group whose workers choose their own work. If nothing is
-	// declared or offered there, `counts` has the subscriptions that they report or have left.
+	// Unlike `GET /v1/workloads/{group}`, this also finds a group that has only watched workers. For such a group,
+	// `counts` has the subscriptions that its workers report or have left.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -13523,8 +13585,8 @@ type ClientWithResponsesInterface interface {
 
 	// ListGroupSubscriptionsWithResponse List a placed or watched group's subscriptions
 	//
-	// The declared and offered ones come first. Those that workers have chosen follow, orphans included. If a group
-	// with such workers has over 10,000 subscriptions, `total` may count only a part.
+	// Declared and offered subscriptions come first, followed by the watched ones, including orphans. If a group with
+	// watched workers has over 10,000 subscriptions, `total` may count only some of them.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -13533,8 +13595,8 @@ type ClientWithResponsesInterface interface {
 
 	// GetGroupSubscriptionWithResponse Read a placed or watched subscription, with its runs
 	//
-	// If workers choose their own work, a run lasts from the first heartbeat that names the subscription until the
-	// end of the worker's drain, or until the last heartbeat that names it.
+	// For watched work, a run begins with the first heartbeat that lists the subscription. It ends with the worker's
+	// drain, or with the last heartbeat that lists it.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -13792,9 +13854,9 @@ type ClientWithResponsesInterface interface {
 
 	// CordonPeerWithBodyWithResponse Take a worker's subscriptions away, and leave it running
 	//
-	// The worker gets nothing new, and hands over as in a drain. It keeps each subscription that no other worker
-	// can safely take. The cordon outlasts a restart under the same id. It ends when you withdraw it, or the worker is forgotten.
-	// A worker that chooses its own work gets 409 `not-placed`.
+	// A cordoned worker gets no new subscriptions, and hands over its own as in a drain. It keeps each subscription
+	// that no other worker can safely take. The cordon survives a restart under the same id, and ends when you
+	// withdraw it or the worker is forgotten. For a watched worker, the request gets 409 `not-placed`.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -13803,9 +13865,9 @@ type ClientWithResponsesInterface interface {
 
 	// CordonPeerWithResponse Take a worker's subscriptions away, and leave it running
 	//
-	// The worker gets nothing new, and hands over as in a drain. It keeps each subscription that no other worker
-	// can safely take. The cordon outlasts a restart under the same id. It ends when you withdraw it, or the worker is forgotten.
-	// A worker that chooses its own work gets 409 `not-placed`.
+	// A cordoned worker gets no new subscriptions, and hands over its own as in a drain. It keeps each subscription
+	// that no other worker can safely take. The cordon survives a restart under the same id, and ends when you
+	// withdraw it or the worker is forgotten. For a watched worker, the request gets 409 `not-placed`.
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -14179,7 +14241,7 @@ type ClientWithResponsesInterface interface {
 
 	// PutWorkloadWithBodyWithResponse Declare what should run
 	//
-	// Replaces the group's declaration. An omitted setting gets its default. If no worker serves a declared
+	// This replaces the group's workload, so an omitted setting returns to its default. If no worker runs a declared
 	// subscription for `alert_after_seconds`, the service emits `subscription.unserved`.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
@@ -14189,7 +14251,7 @@ type ClientWithResponsesInterface interface {
 
 	// PutWorkloadWithResponse Declare what should run
 	//
-	// Replaces the group's declaration. An omitted setting gets its default. If no worker serves a declared
+	// This replaces the group's workload, so an omitted setting returns to its default. If no worker runs a declared
 	// subscription for `alert_after_seconds`, the service emits `subscription.unserved`.
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
@@ -14246,16 +14308,17 @@ type ClientWithResponsesInterface interface {
 
 	// GetExplanationWithResponse Explain a placement, or balancing
 	//
-	// The service runs its rules again, and changes nothing. The texts are for people, and may change.
+	// This evaluates the placement rules without changing anything. The texts are meant for people, and may change
+	// between versions.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /v1/workloads/{group}/explanation (the `GetExplanation` operationId).
 	GetExplanationWithResponse(ctx context.Context, group GroupPath, params *GetExplanationParams, reqEditors ...RequestEditorFn) (*GetExplanationResponse, error)
 
-	// ExportGroupWithResponse Read all that is needed to restore or move a group
+	// ExportGroupWithResponse Export a group, to restore or move it
 	//
-	// It has the workload, members, pauses, checkpoints and schedules as of one instant.
+	// The export has the workload, members, pauses, checkpoints and schedules as of one instant.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -14273,7 +14336,8 @@ type ClientWithResponsesInterface interface {
 
 	// ListFormerCheckpointsWithResponse List the former values of a group's checkpoints
 	//
-	// Sorted by name. It has the newest value of each cause, which a subscription keeps for 30 days.
+	// A former value is a checkpoint that was removed or replaced. A subscription keeps the newest one of each cause
+	// for 30 days. The list is sorted by name.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -14282,7 +14346,7 @@ type ClientWithResponsesInterface interface {
 
 	// AcceptCheckpointsWithBodyWithResponse Keep the restored checkpoints, and end their alarm
 	//
-	// It ends the alarm `subscription.rewound`. No handler restarts, and the former values stay.
+	// This ends the alarm `subscription.rewound`. No handler restarts, and the former values are kept.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -14291,25 +14355,27 @@ type ClientWithResponsesInterface interface {
 
 	// AcceptCheckpointsWithResponse Keep the restored checkpoints, and end their alarm
 	//
-	// It ends the alarm `subscription.rewound`. No handler restarts, and the former values stay.
+	// This ends the alarm `subscription.rewound`. No handler restarts, and the former values are kept.
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /v1/workloads/{group}/former-checkpoints/accept (the `AcceptCheckpoints` operationId).
 	AcceptCheckpointsWithResponse(ctx context.Context, group GroupPath, body AcceptCheckpointsJSONRequestBody, reqEditors ...RequestEditorFn) (*AcceptCheckpointsResponse, error)
 
-	// UndoCheckpointsWithBodyWithResponse Bring former values back, and restart their handlers
+	// UndoCheckpointsWithBodyWithResponse Restore former checkpoint values, and restart their handlers
 	//
-	// Each value that it replaces becomes a former one, with the cause `undo`. Those are brought back only if `cause` names them.
+	// Each checkpoint that this replaces is kept as a former value, with the cause `undo`. A later call restores those
+	// only if its `cause` is `undo`.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /v1/workloads/{group}/former-checkpoints/undo (the `UndoCheckpoints` operationId).
 	UndoCheckpointsWithBodyWithResponse(ctx context.Context, group GroupPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*UndoCheckpointsResponse, error)
 
-	// UndoCheckpointsWithResponse Bring former values back, and restart their handlers
+	// UndoCheckpointsWithResponse Restore former checkpoint values, and restart their handlers
 	//
-	// Each value that it replaces becomes a former one, with the cause `undo`. Those are brought back only if `cause` names them.
+	// Each checkpoint that this replaces is kept as a former value, with the cause `undo`. A later call restores those
+	// only if its `cause` is `undo`.
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -14318,9 +14384,10 @@ type ClientWithResponsesInterface interface {
 
 	// ImportGroupWithBodyWithResponse Import an export, and restart its handlers
 	//
-	// It adds members and pauses, and replaces configs, checkpoints and schedules. It removes no member, and ends no pause.
-	// A replaced checkpoint becomes a former value, with the cause `operator`. After an error, a part may be stored: repeat the call.
-	// Declare the export's workload last, or its names may start without their checkpoints.
+	// An import adds members and pauses, and replaces configs, checkpoints and schedules. It never removes a member or
+	// ends a pause. A replaced checkpoint is kept as a former value, with the cause `operator`. After an error, a part
+	// may have been stored, so repeat the call. Declare the export's workload only after the import, or its
+	// subscriptions may start without their checkpoints.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -14329,9 +14396,10 @@ type ClientWithResponsesInterface interface {
 
 	// ImportGroupWithResponse Import an export, and restart its handlers
 	//
-	// It adds members and pauses, and replaces configs, checkpoints and schedules. It removes no member, and ends no pause.
-	// A replaced checkpoint becomes a former value, with the cause `operator`. After an error, a part may be stored: repeat the call.
-	// Declare the export's workload last, or its names may start without their checkpoints.
+	// An import adds members and pauses, and replaces configs, checkpoints and schedules. It never removes a member or
+	// ends a pause. A replaced checkpoint is kept as a former value, with the cause `operator`. After an error, a part
+	// may have been stored, so repeat the call. Declare the export's workload only after the import, or its
+	// subscriptions may start without their checkpoints.
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -14349,8 +14417,9 @@ type ClientWithResponsesInterface interface {
 
 	// GetOwnersWithResponse Read who serves each subscription, and at what address
 	//
-	// For routers. It lists the subscriptions in the phase `serving`, and changes at most ten times a second. It is a
-	// hint: the receiver of a request must check that it still has the subscription. An unknown group has no owners.
+	// Use this to route requests to a subscription's owner. It lists the subscriptions in the phase `serving`, and
+	// changes at most ten times a second. The map may be slightly out of date, so a worker that receives a request
+	// must check that it still owns the subscription. An unknown group has no owners.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -14359,8 +14428,8 @@ type ClientWithResponsesInterface interface {
 
 	// PauseSubscriptionsWithBodyWithResponse Pause a range or a whole group
 	//
-	// The same as pausing each subscription, but `all` keeps each pause that lasts longer. A name that the group gets
-	// later is not paused. After a 503, some may be paused already: repeat the request.
+	// This pauses each of the subscriptions. With `all`, an existing pause that lasts longer is kept. Subscriptions
+	// that are added later are not paused. After a 503, some may be paused already, so repeat the request.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -14369,8 +14438,8 @@ type ClientWithResponsesInterface interface {
 
 	// PauseSubscriptionsWithResponse Pause a range or a whole group
 	//
-	// The same as pausing each subscription, but `all` keeps each pause that lasts longer. A name that the group gets
-	// later is not paused. After a 503, some may be paused already: repeat the request.
+	// This pauses each of the subscriptions. With `all`, an existing pause that lasts longer is kept. Subscriptions
+	// that are added later are not paused. After a 503, some may be paused already, so repeat the request.
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -14399,7 +14468,8 @@ type ClientWithResponsesInterface interface {
 
 	// ResumeSubscriptionsWithBodyWithResponse Resume a range or a whole group
 	//
-	// The same as resuming each named subscription, which also forgets its bad runs. `all` only ends pauses.
+	// This resumes each named subscription, and clears its record of failed and crashed runs. With `all`, it only ends
+	// pauses.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -14408,7 +14478,8 @@ type ClientWithResponsesInterface interface {
 
 	// ResumeSubscriptionsWithResponse Resume a range or a whole group
 	//
-	// The same as resuming each named subscription, which also forgets its bad runs. `all` only ends pauses.
+	// This resumes each named subscription, and clears its record of failed and crashed runs. With `all`, it only ends
+	// pauses.
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -14417,8 +14488,9 @@ type ClientWithResponsesInterface interface {
 
 	// RetrySubscriptionsWithBodyWithResponse Retry failed subscriptions now
 	//
-	// Ends the wait after a failure, a rest after crashes, and the wait for an owner's return. The bad runs still count, so
-	// an alarm ends only when a run has lasted. Subscriptions that are paused or do not wait are skipped.
+	// This ends the backoff after a failure, the rest period after crashes, and the wait for an owner to return. The
+	// failed runs still count, so an alarm ends only when a run has stayed healthy. Subscriptions that are paused or
+	// are not waiting are skipped.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -14427,19 +14499,22 @@ type ClientWithResponsesInterface interface {
 
 	// RetrySubscriptionsWithResponse Retry failed subscriptions now
 	//
-	// Ends the wait after a failure, a rest after crashes, and the wait for an owner's return. The bad runs still count, so
-	// an alarm ends only when a run has lasted. Subscriptions that are paused or do not wait are skipped.
+	// This ends the backoff after a failure, the rest period after crashes, and the wait for an owner to return. The
+	// failed runs still count, so an alarm ends only when a run has stayed healthy. Subscriptions that are paused or
+	// are not waiting are skipped.
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /v1/workloads/{group}/retry (the `RetrySubscriptions` operationId).
 	RetrySubscriptionsWithResponse(ctx context.Context, group GroupPath, body RetrySubscriptionsJSONRequestBody, reqEditors ...RequestEditorFn) (*RetrySubscriptionsResponse, error)
 
-	// GetRolloutWithResponse Judge a rollout
+	// GetRolloutWithResponse Get the verdict on a rollout
 	//
-	// It compares the values of the label `version` among the workers that send `can_serve`. In a group without any,
-	// it compares the workers that choose their own work. Their `verdict` is never `failing`, and it is `complete` only
-	// when no old worker is left. `judgement` has the verdict without those two restrictions.
+	// The service compares the values of the label `version` among the group's placed workers, or among its watched
+	// workers if it has no placed ones.
+	//
+	// For watched work, `verdict` is never `failing`, and is `complete` only when no old worker is left. Read
+	// `judgement` for the verdict without those two restrictions.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -14448,7 +14523,8 @@ type ClientWithResponsesInterface interface {
 
 	// ListRolloutsWithResponse List a group's rollouts
 	//
-	// The service keeps the last 20 for 90 days. A group's first version has none.
+	// The service keeps a group's last 20 rollouts for 90 days. The first version that a group runs does not count as
+	// a rollout.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -14457,8 +14533,8 @@ type ClientWithResponsesInterface interface {
 
 	// RunStepsWithBodyWithResponse Run steps now
 	//
-	// Adds one step to each subscription, and leaves its schedule alone. Its `step.run_requested` is true until that step
-	// has succeeded. Subscriptions that are paused or have no `step` are skipped.
+	// This runs one extra step of each subscription, without changing its schedule. Its `step.run_requested` is true
+	// until that step has succeeded. Subscriptions that are paused or have no `step` are skipped.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -14467,8 +14543,8 @@ type ClientWithResponsesInterface interface {
 
 	// RunStepsWithResponse Run steps now
 	//
-	// Adds one step to each subscription, and leaves its schedule alone. Its `step.run_requested` is true until that step
-	// has succeeded. Subscriptions that are paused or have no `step` are skipped.
+	// This runs one extra step of each subscription, without changing its schedule. Its `step.run_requested` is true
+	// until that step has succeeded. Subscriptions that are paused or have no `step` are skipped.
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -14477,7 +14553,7 @@ type ClientWithResponsesInterface interface {
 
 	// ListPlacementsWithResponse List a workload's subscriptions, with their owners
 	//
-	// Declared and offered subscriptions, by name.
+	// The list has the subscriptions that the workload declares or that workers offer, sorted by name.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -14486,8 +14562,8 @@ type ClientWithResponsesInterface interface {
 
 	// EditMembersWithBodyWithResponse Add, change and remove members
 	//
-	// For up to 1,000 names. Removing a name that is no member does nothing. The call is not atomic: after a 503, a part
-	// may be stored, so repeat it.
+	// One call may have up to 1,000 names. Removing a name that is not a member does nothing. The call is not atomic:
+	// after a 503, a part may have been stored, so repeat it.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -14496,8 +14572,8 @@ type ClientWithResponsesInterface interface {
 
 	// EditMembersWithResponse Add, change and remove members
 	//
-	// For up to 1,000 names. Removing a name that is no member does nothing. The call is not atomic: after a 503, a part
-	// may be stored, so repeat it.
+	// One call may have up to 1,000 names. Removing a name that is not a member does nothing. The call is not atomic:
+	// after a 503, a part may have been stored, so repeat it.
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -14506,7 +14582,8 @@ type ClientWithResponsesInterface interface {
 
 	// DeleteMemberWithResponse Remove a member
 	//
-	// Its owner stops it, and its checkpoint becomes a former value, unless the workload or a worker lists it by name too.
+	// The member's owner stops it, and its checkpoint is kept as a former value. If the workload or a worker also
+	// lists the subscription by name, it keeps running.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -14515,7 +14592,8 @@ type ClientWithResponsesInterface interface {
 
 	// GetPlacementWithResponse Read a subscription, with its runs
 	//
-	// A run is one grant to one worker. The response has the open run, if any, and the 20 that ended last.
+	// A run is the period in which one worker owns the subscription. The response has the current run, if any, and the
+	// 20 that ended last.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -14524,8 +14602,9 @@ type ClientWithResponsesInterface interface {
 
 	// PutMemberWithBodyWithResponse Add a member, or replace its config
 	//
-	// A member is a declared subscription with a record of its own. Workers offer it with an open range such as
-	// `tenant-{..}`. Another config restarts it on the same worker. Replacing or deleting the workload keeps the members.
+	// A member is a subscription that is added to a group individually, optionally with a config. Workers offer to run
+	// members with an open range such as `tenant-{..}`. Changing the config restarts the member on the same worker.
+	// Replacing or deleting the workload keeps the members.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -14534,8 +14613,9 @@ type ClientWithResponsesInterface interface {
 
 	// PutMemberWithResponse Add a member, or replace its config
 	//
-	// A member is a declared subscription with a record of its own. Workers offer it with an open range such as
-	// `tenant-{..}`. Another config restarts it on the same worker. Replacing or deleting the workload keeps the members.
+	// A member is a subscription that is added to a group individually, optionally with a config. Workers offer to run
+	// members with an open range such as `tenant-{..}`. Changing the config restarts the member on the same worker.
+	// Replacing or deleting the workload keeps the members.
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -14554,9 +14634,9 @@ type ClientWithResponsesInterface interface {
 
 	// MoveSubscriptionWithBodyWithResponse Move a subscription to another worker, and keep it there
 	//
-	// The response comes when the move has begun. A staged worker prepares first. Balancing then leaves the subscription
-	// alone, until it next loses its owner or you resume it. With its owner as `to`, it only stays there. If the move is
-	// impossible, the request gets 409 `unmovable`.
+	// The service responds when the move has begun. A staged worker prepares the subscription first. Balancing then
+	// leaves the subscription alone, until it next loses its owner or you resume it. If `to` is the current owner, the
+	// subscription is only pinned there. If the move is impossible, the request gets 409 `unmovable`.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -14565,9 +14645,9 @@ type ClientWithResponsesInterface interface {
 
 	// MoveSubscriptionWithResponse Move a subscription to another worker, and keep it there
 	//
-	// The response comes when the move has begun. A staged worker prepares first. Balancing then leaves the subscription
-	// alone, until it next loses its owner or you resume it. With its owner as `to`, it only stays there. If the move is
-	// impossible, the request gets 409 `unmovable`.
+	// The service responds when the move has begun. A staged worker prepares the subscription first. Balancing then
+	// leaves the subscription alone, until it next loses its owner or you resume it. If `to` is the current owner, the
+	// subscription is only pinned there. If the move is impossible, the request gets 409 `unmovable`.
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -14576,8 +14656,8 @@ type ClientWithResponsesInterface interface {
 
 	// PauseSubscriptionWithBodyWithResponse Pause a subscription
 	//
-	// The owner must stop the subscription. The service refuses claims on it, and turns its alarm off. It does not
-	// notify a worker that sends no `can_serve`. A second pause replaces the reason and the end.
+	// The owner must stop the subscription. The service rejects claims on it, and raises no alarm for it. A watched
+	// worker is not told about the pause. A second pause replaces the reason and the end of the first.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -14586,8 +14666,8 @@ type ClientWithResponsesInterface interface {
 
 	// PauseSubscriptionWithResponse Pause a subscription
 	//
-	// The owner must stop the subscription. The service refuses claims on it, and turns its alarm off. It does not
-	// notify a worker that sends no `can_serve`. A second pause replaces the reason and the end.
+	// The owner must stop the subscription. The service rejects claims on it, and raises no alarm for it. A watched
+	// worker is not told about the pause. A second pause replaces the reason and the end of the first.
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -14596,7 +14676,8 @@ type ClientWithResponsesInterface interface {
 
 	// ResumeSubscriptionWithResponse Resume a subscription
 	//
-	// Returns it to normal. Its pause, pin, rest and waits end, and the service forgets its bad runs.
+	// This ends the subscription's pause, pin, rest period and backoff, and clears its record of failed and crashed
+	// runs.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -26045,8 +26126,8 @@ func (c *ClientWithResponses) GetHealthzWithResponse(ctx context.Context, reqEdi
 
 // GetLivezWithResponse Check that the process is alive
 //
-// Returns 503 if the writer has worked on one change for 10 s, not counting waits for the store. It does not check
-// the other parts. If it fails, restart the process.
+// Returns 503 if the service has spent 10 s on one change, not counting waits for the store. It does not check the
+// store or the bus. If it fails, restart the process.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -26062,7 +26143,8 @@ func (c *ClientWithResponses) GetLivezWithResponse(ctx context.Context, reqEdito
 // GetReadyzWithResponse Check that this replica can take traffic
 //
 // Returns 200 while the replica can serve. It returns 503 while the replica starts or stops, and after 15 s
-// without reaching the leader. If it can tell that the leader works, that takes 3 to 5 s. `reasons` lists unavailable parts.
+// without reaching the leader. If it can tell that other replicas still reach the leader, it returns 503 after 3
+// to 5 s. `reasons` lists unavailable parts.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -26158,7 +26240,7 @@ func (c *ClientWithResponses) AcknowledgeAssignmentWithResponse(ctx context.Cont
 // ListAuditWithResponse List the changes that operators made
 //
 // The newest record comes first. The service stores each record together with its changes. A request that is
-// refused or changes nothing has no record. A large request may have several.
+// rejected or changes nothing leaves no record. A large request may have several.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -26332,9 +26414,9 @@ func (c *ClientWithResponses) ListElectionsWithResponse(ctx context.Context, par
 
 // GetElectionWithResponse Read an election, or wait for its next change
 //
-// With `wait`, the service responds when the holder changes, the term ends or the time is up. A renewal is no
-// change. To miss no change, pass the previous response's `version`. If that is outdated, the service responds at
-// once.
+// With `wait`, the service responds when the holder changes, the term ends or the time is up. A renewal does not
+// count as a change. To miss no change, pass the previous response's `version`. If that is outdated, the service
+// responds at once.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -26485,7 +26567,7 @@ func (c *ClientWithResponses) ListEventsWithResponse(ctx context.Context, params
 
 // ListGroupsWithResponse List groups with their counts
 //
-// The groups of the summary, by name and in pages.
+// This lists the same groups as `GET /v1/summary`, sorted by name and in pages.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -26500,8 +26582,8 @@ func (c *ClientWithResponses) ListGroupsWithResponse(ctx context.Context, params
 
 // GetGroupWithResponse Read a placed or watched group's settings, counts and health
 //
-// Unlike `GET /v1/workloads/{group}`, this also finds a group whose workers choose their own work. If nothing is
-// declared or offered there, `counts` has the subscriptions that they report or have left.
+// Unlike `GET /v1/workloads/{group}`, this also finds a group that has only watched workers. For such a group,
+// `counts` has the subscriptions that its workers report or have left.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -26516,8 +26598,8 @@ func (c *ClientWithResponses) GetGroupWithResponse(ctx context.Context, group Gr
 
 // ListGroupSubscriptionsWithResponse List a placed or watched group's subscriptions
 //
-// The declared and offered ones come first. Those that workers have chosen follow, orphans included. If a group
-// with such workers has over 10,000 subscriptions, `total` may count only a part.
+// Declared and offered subscriptions come first, followed by the watched ones, including orphans. If a group with
+// watched workers has over 10,000 subscriptions, `total` may count only some of them.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -26532,8 +26614,8 @@ func (c *ClientWithResponses) ListGroupSubscriptionsWithResponse(ctx context.Con
 
 // GetGroupSubscriptionWithResponse Read a placed or watched subscription, with its runs
 //
-// If workers choose their own work, a run lasts from the first heartbeat that names the subscription until the
-// end of the worker's drain, or until the last heartbeat that names it.
+// For watched work, a run begins with the first heartbeat that lists the subscription. It ends with the worker's
+// drain, or with the last heartbeat that lists it.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -26923,9 +27005,9 @@ func (c *ClientWithResponses) UncordonPeerWithResponse(ctx context.Context, inst
 
 // CordonPeerWithBodyWithResponse Take a worker's subscriptions away, and leave it running
 //
-// The worker gets nothing new, and hands over as in a drain. It keeps each subscription that no other worker
-// can safely take. The cordon outlasts a restart under the same id. It ends when you withdraw it, or the worker is forgotten.
-// A worker that chooses its own work gets 409 `not-placed`.
+// A cordoned worker gets no new subscriptions, and hands over its own as in a drain. It keeps each subscription
+// that no other worker can safely take. The cordon survives a restart under the same id, and ends when you
+// withdraw it or the worker is forgotten. For a watched worker, the request gets 409 `not-placed`.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -26940,9 +27022,9 @@ func (c *ClientWithResponses) CordonPeerWithBodyWithResponse(ctx context.Context
 
 // CordonPeerWithResponse Take a worker's subscriptions away, and leave it running
 //
-// The worker gets nothing new, and hands over as in a drain. It keeps each subscription that no other worker
-// can safely take. The cordon outlasts a restart under the same id. It ends when you withdraw it, or the worker is forgotten.
-// A worker that chooses its own work gets 409 `not-placed`.
+// A cordoned worker gets no new subscriptions, and hands over its own as in a drain. It keeps each subscription
+// that no other worker can safely take. The cordon survives a restart under the same id, and ends when you
+// withdraw it or the worker is forgotten. For a watched worker, the request gets 409 `not-placed`.
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -27520,7 +27602,7 @@ func (c *ClientWithResponses) GetWorkloadWithResponse(ctx context.Context, group
 
 // PutWorkloadWithBodyWithResponse Declare what should run
 //
-// Replaces the group's declaration. An omitted setting gets its default. If no worker serves a declared
+// This replaces the group's workload, so an omitted setting returns to its default. If no worker runs a declared
 // subscription for `alert_after_seconds`, the service emits `subscription.unserved`.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
@@ -27536,7 +27618,7 @@ func (c *ClientWithResponses) PutWorkloadWithBodyWithResponse(ctx context.Contex
 
 // PutWorkloadWithResponse Declare what should run
 //
-// Replaces the group's declaration. An omitted setting gets its default. If no worker serves a declared
+// This replaces the group's workload, so an omitted setting returns to its default. If no worker runs a declared
 // subscription for `alert_after_seconds`, the service emits `subscription.unserved`.
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
@@ -27629,7 +27711,8 @@ func (c *ClientWithResponses) SetCheckpointWithResponse(ctx context.Context, gro
 
 // GetExplanationWithResponse Explain a placement, or balancing
 //
-// The service runs its rules again, and changes nothing. The texts are for people, and may change.
+// This evaluates the placement rules without changing anything. The texts are meant for people, and may change
+// between versions.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -27642,9 +27725,9 @@ func (c *ClientWithResponses) GetExplanationWithResponse(ctx context.Context, gr
 	return ParseGetExplanationResponse(rsp)
 }
 
-// ExportGroupWithResponse Read all that is needed to restore or move a group
+// ExportGroupWithResponse Export a group, to restore or move it
 //
-// It has the workload, members, pauses, checkpoints and schedules as of one instant.
+// The export has the workload, members, pauses, checkpoints and schedules as of one instant.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -27674,7 +27757,8 @@ func (c *ClientWithResponses) ExportGroupWithFormerWithResponse(ctx context.Cont
 
 // ListFormerCheckpointsWithResponse List the former values of a group's checkpoints
 //
-// Sorted by name. It has the newest value of each cause, which a subscription keeps for 30 days.
+// A former value is a checkpoint that was removed or replaced. A subscription keeps the newest one of each cause
+// for 30 days. The list is sorted by name.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -27689,7 +27773,7 @@ func (c *ClientWithResponses) ListFormerCheckpointsWithResponse(ctx context.Cont
 
 // AcceptCheckpointsWithBodyWithResponse Keep the restored checkpoints, and end their alarm
 //
-// It ends the alarm `subscription.rewound`. No handler restarts, and the former values stay.
+// This ends the alarm `subscription.rewound`. No handler restarts, and the former values are kept.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -27704,7 +27788,7 @@ func (c *ClientWithResponses) AcceptCheckpointsWithBodyWithResponse(ctx context.
 
 // AcceptCheckpointsWithResponse Keep the restored checkpoints, and end their alarm
 //
-// It ends the alarm `subscription.rewound`. No handler restarts, and the former values stay.
+// This ends the alarm `subscription.rewound`. No handler restarts, and the former values are kept.
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -27717,9 +27801,10 @@ func (c *ClientWithResponses) AcceptCheckpointsWithResponse(ctx context.Context,
 	return ParseAcceptCheckpointsResponse(rsp)
 }
 
-// UndoCheckpointsWithBodyWithResponse Bring former values back, and restart their handlers
+// UndoCheckpointsWithBodyWithResponse Restore former checkpoint values, and restart their handlers
 //
-// Each value that it replaces becomes a former one, with the cause `undo`. Those are brought back only if `cause` names them.
+// Each checkpoint that this replaces is kept as a former value, with the cause `undo`. A later call restores those
+// only if its `cause` is `undo`.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -27732,9 +27817,10 @@ func (c *ClientWithResponses) UndoCheckpointsWithBodyWithResponse(ctx context.Co
 	return ParseUndoCheckpointsResponse(rsp)
 }
 
-// UndoCheckpointsWithResponse Bring former values back, and restart their handlers
+// UndoCheckpointsWithResponse Restore former checkpoint values, and restart their handlers
 //
-// Each value that it replaces becomes a former one, with the cause `undo`. Those are brought back only if `cause` names them.
+// Each checkpoint that this replaces is kept as a former value, with the cause `undo`. A later call restores those
+// only if its `cause` is `undo`.
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -27749,9 +27835,10 @@ func (c *ClientWithResponses) UndoCheckpointsWithResponse(ctx context.Context, g
 
 // ImportGroupWithBodyWithResponse Import an export, and restart its handlers
 //
-// It adds members and pauses, and replaces configs, checkpoints and schedules. It removes no member, and ends no pause.
-// A replaced checkpoint becomes a former value, with the cause `operator`. After an error, a part may be stored: repeat the call.
-// Declare the export's workload last, or its names may start without their checkpoints.
+// An import adds members and pauses, and replaces configs, checkpoints and schedules. It never removes a member or
+// ends a pause. A replaced checkpoint is kept as a former value, with the cause `operator`. After an error, a part
+// may have been stored, so repeat the call. Declare the export's workload only after the import, or its
+// subscriptions may start without their checkpoints.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -27766,9 +27853,10 @@ func (c *ClientWithResponses) ImportGroupWithBodyWithResponse(ctx context.Contex
 
 // ImportGroupWithResponse Import an export, and restart its handlers
 //
-// It adds members and pauses, and replaces configs, checkpoints and schedules. It removes no member, and ends no pause.
-// A replaced checkpoint becomes a former value, with the cause `operator`. After an error, a part may be stored: repeat the call.
-// Declare the export's workload last, or its names may start without their checkpoints.
+// An import adds members and pauses, and replaces configs, checkpoints and schedules. It never removes a member or
+// ends a pause. A replaced checkpoint is kept as a former value, with the cause `operator`. After an error, a part
+// may have been stored, so repeat the call. Declare the export's workload only after the import, or its
+// subscriptions may start without their checkpoints.
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -27798,8 +27886,9 @@ func (c *ClientWithResponses) ListMembersWithResponse(ctx context.Context, group
 
 // GetOwnersWithResponse Read who serves each subscription, and at what address
 //
-// For routers. It lists the subscriptions in the phase `serving`, and changes at most ten times a second. It is a
-// hint: the receiver of a request must check that it still has the subscription. An unknown group has no owners.
+// Use this to route requests to a subscription's owner. It lists the subscriptions in the phase `serving`, and
+// changes at most ten times a second. The map may be slightly out of date, so a worker that receives a request
+// must check that it still owns the subscription. An unknown group has no owners.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -27814,8 +27903,8 @@ func (c *ClientWithResponses) GetOwnersWithResponse(ctx context.Context, group G
 
 // PauseSubscriptionsWithBodyWithResponse Pause a range or a whole group
 //
-// The same as pausing each subscription, but `all` keeps each pause that lasts longer. A name that the group gets
-// later is not paused. After a 503, some may be paused already: repeat the request.
+// This pauses each of the subscriptions. With `all`, an existing pause that lasts longer is kept. Subscriptions
+// that are added later are not paused. After a 503, some may be paused already, so repeat the request.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -27830,8 +27919,8 @@ func (c *ClientWithResponses) PauseSubscriptionsWithBodyWithResponse(ctx context
 
 // PauseSubscriptionsWithResponse Pause a range or a whole group
 //
-// The same as pausing each subscription, but `all` keeps each pause that lasts longer. A name that the group gets
-// later is not paused. After a 503, some may be paused already: repeat the request.
+// This pauses each of the subscriptions. With `all`, an existing pause that lasts longer is kept. Subscriptions
+// that are added later are not paused. After a 503, some may be paused already, so repeat the request.
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -27878,7 +27967,8 @@ func (c *ClientWithResponses) RestartSubscriptionsWithResponse(ctx context.Conte
 
 // ResumeSubscriptionsWithBodyWithResponse Resume a range or a whole group
 //
-// The same as resuming each named subscription, which also forgets its bad runs. `all` only ends pauses.
+// This resumes each named subscription, and clears its record of failed and crashed runs. With `all`, it only ends
+// pauses.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -27893,7 +27983,8 @@ func (c *ClientWithResponses) ResumeSubscriptionsWithBodyWithResponse(ctx contex
 
 // ResumeSubscriptionsWithResponse Resume a range or a whole group
 //
-// The same as resuming each named subscription, which also forgets its bad runs. `all` only ends pauses.
+// This resumes each named subscription, and clears its record of failed and crashed runs. With `all`, it only ends
+// pauses.
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -27908,8 +27999,9 @@ func (c *ClientWithResponses) ResumeSubscriptionsWithResponse(ctx context.Contex
 
 // RetrySubscriptionsWithBodyWithResponse Retry failed subscriptions now
 //
-// Ends the wait after a failure, a rest after crashes, and the wait for an owner's return. The bad runs still count, so
-// an alarm ends only when a run has lasted. Subscriptions that are paused or do not wait are skipped.
+// This ends the backoff after a failure, the rest period after crashes, and the wait for an owner to return. The
+// failed runs still count, so an alarm ends only when a run has stayed healthy. Subscriptions that are paused or
+// are not waiting are skipped.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -27924,8 +28016,9 @@ func (c *ClientWithResponses) RetrySubscriptionsWithBodyWithResponse(ctx context
 
 // RetrySubscriptionsWithResponse Retry failed subscriptions now
 //
-// Ends the wait after a failure, a rest after crashes, and the wait for an owner's return. The bad runs still count, so
-// an alarm ends only when a run has lasted. Subscriptions that are paused or do not wait are skipped.
+// This ends the backoff after a failure, the rest period after crashes, and the wait for an owner to return. The
+// failed runs still count, so an alarm ends only when a run has stayed healthy. Subscriptions that are paused or
+// are not waiting are skipped.
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -27938,11 +28031,13 @@ func (c *ClientWithResponses) RetrySubscriptionsWithResponse(ctx context.Context
 	return ParseRetrySubscriptionsResponse(rsp)
 }
 
-// GetRolloutWithResponse Judge a rollout
+// GetRolloutWithResponse Get the verdict on a rollout
 //
-// It compares the values of the label `version` among the workers that send `can_serve`. In a group without any,
-// it compares the workers that choose their own work. Their `verdict` is never `failing`, and it is `complete` only
-// when no old worker is left. `judgement` has the verdict without those two restrictions.
+// The service compares the values of the label `version` among the group's placed workers, or among its watched
+// workers if it has no placed ones.
+//
+// For watched work, `verdict` is never `failing`, and is `complete` only when no old worker is left. Read
+// `judgement` for the verdict without those two restrictions.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -27957,7 +28052,8 @@ func (c *ClientWithResponses) GetRolloutWithResponse(ctx context.Context, group 
 
 // ListRolloutsWithResponse List a group's rollouts
 //
-// The service keeps the last 20 for 90 days. A group's first version has none.
+// The service keeps a group's last 20 rollouts for 90 days. The first version that a group runs does not count as
+// a rollout.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -27972,8 +28068,8 @@ func (c *ClientWithResponses) ListRolloutsWithResponse(ctx context.Context, grou
 
 // RunStepsWithBodyWithResponse Run steps now
 //
-// Adds one step to each subscription, and leaves its schedule alone. Its `step.run_requested` is true until that step
-// has succeeded. Subscriptions that are paused or have no `step` are skipped.
+// This runs one extra step of each subscription, without changing its schedule. Its `step.run_requested` is true
+// until that step has succeeded. Subscriptions that are paused or have no `step` are skipped.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -27988,8 +28084,8 @@ func (c *ClientWithResponses) RunStepsWithBodyWithResponse(ctx context.Context, 
 
 // RunStepsWithResponse Run steps now
 //
-// Adds one step to each subscription, and leaves its schedule alone. Its `step.run_requested` is true until that step
-// has succeeded. Subscriptions that are paused or have no `step` are skipped.
+// This runs one extra step of each subscription, without changing its schedule. Its `step.run_requested` is true
+// until that step has succeeded. Subscriptions that are paused or have no `step` are skipped.
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -28004,7 +28100,7 @@ func (c *ClientWithResponses) RunStepsWithResponse(ctx context.Context, group Gr
 
 // ListPlacementsWithResponse List a workload's subscriptions, with their owners
 //
-// Declared and offered subscriptions, by name.
+// The list has the subscriptions that the workload declares or that workers offer, sorted by name.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -28019,8 +28115,8 @@ func (c *ClientWithResponses) ListPlacementsWithResponse(ctx context.Context, gr
 
 // EditMembersWithBodyWithResponse Add, change and remove members
 //
-// For up to 1,000 names. Removing a name that is no member does nothing. The call is not atomic: after a 503, a part
-// may be stored, so repeat it.
+// One call may have up to 1,000 names. Removing a name that is not a member does nothing. The call is not atomic:
+// after a 503, a part may have been stored, so repeat it.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -28035,8 +28131,8 @@ func (c *ClientWithResponses) EditMembersWithBodyWithResponse(ctx context.Contex
 
 // EditMembersWithResponse Add, change and remove members
 //
-// For up to 1,000 names. Removing a name that is no member does nothing. The call is not atomic: after a 503, a part
-// may be stored, so repeat it.
+// One call may have up to 1,000 names. Removing a name that is not a member does nothing. The call is not atomic:
+// after a 503, a part may have been stored, so repeat it.
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -28051,7 +28147,8 @@ func (c *ClientWithResponses) EditMembersWithResponse(ctx context.Context, group
 
 // DeleteMemberWithResponse Remove a member
 //
-// Its owner stops it, and its checkpoint becomes a former value, unless the workload or a worker lists it by name too.
+// The member's owner stops it, and its checkpoint is kept as a former value. If the workload or a worker also
+// lists the subscription by name, it keeps running.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -28066,7 +28163,8 @@ func (c *ClientWithResponses) DeleteMemberWithResponse(ctx context.Context, grou
 
 // GetPlacementWithResponse Read a subscription, with its runs
 //
-// A run is one grant to one worker. The response has the open run, if any, and the 20 that ended last.
+// A run is the period in which one worker owns the subscription. The response has the current run, if any, and the
+// 20 that ended last.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -28081,8 +28179,9 @@ func (c *ClientWithResponses) GetPlacementWithResponse(ctx context.Context, grou
 
 // PutMemberWithBodyWithResponse Add a member, or replace its config
 //
-// A member is a declared subscription with a record of its own. Workers offer it with an open range such as
-// `tenant-{..}`. Another config restarts it on the same worker. Replacing or deleting the workload keeps the members.
+// A member is a subscription that is added to a group individually, optionally with a config. Workers offer to run
+// members with an open range such as `tenant-{..}`. Changing the config restarts the member on the same worker.
+// Replacing or deleting the workload keeps the members.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -28097,8 +28196,9 @@ func (c *ClientWithResponses) PutMemberWithBodyWithResponse(ctx context.Context,
 
 // PutMemberWithResponse Add a member, or replace its config
 //
-// A member is a declared subscription with a record of its own. Workers offer it with an open range such as
-// `tenant-{..}`. Another config restarts it on the same worker. Replacing or deleting the workload keeps the members.
+// A member is a subscription that is added to a group individually, optionally with a config. Workers offer to run
+// members with an open range such as `tenant-{..}`. Changing the config restarts the member on the same worker.
+// Replacing or deleting the workload keeps the members.
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -28129,9 +28229,9 @@ func (c *ClientWithResponses) ForceHandoverWithResponse(ctx context.Context, gro
 
 // MoveSubscriptionWithBodyWithResponse Move a subscription to another worker, and keep it there
 //
-// The response comes when the move has begun. A staged worker prepares first. Balancing then leaves the subscription
-// alone, until it next loses its owner or you resume it. With its owner as `to`, it only stays there. If the move is
-// impossible, the request gets 409 `unmovable`.
+// The service responds when the move has begun. A staged worker prepares the subscription first. Balancing then
+// leaves the subscription alone, until it next loses its owner or you resume it. If `to` is the current owner, the
+// subscription is only pinned there. If the move is impossible, the request gets 409 `unmovable`.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -28146,9 +28246,9 @@ func (c *ClientWithResponses) MoveSubscriptionWithBodyWithResponse(ctx context.C
 
 // MoveSubscriptionWithResponse Move a subscription to another worker, and keep it there
 //
-// The response comes when the move has begun. A staged worker prepares first. Balancing then leaves the subscription
-// alone, until it next loses its owner or you resume it. With its owner as `to`, it only stays there. If the move is
-// impossible, the request gets 409 `unmovable`.
+// The service responds when the move has begun. A staged worker prepares the subscription first. Balancing then
+// leaves the subscription alone, until it next loses its owner or you resume it. If `to` is the current owner, the
+// subscription is only pinned there. If the move is impossible, the request gets 409 `unmovable`.
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -28163,8 +28263,8 @@ func (c *ClientWithResponses) MoveSubscriptionWithResponse(ctx context.Context, 
 
 // PauseSubscriptionWithBodyWithResponse Pause a subscription
 //
-// The owner must stop the subscription. The service refuses claims on it, and turns its alarm off. It does not
-// notify a worker that sends no `can_serve`. A second pause replaces the reason and the end.
+// The owner must stop the subscription. The service rejects claims on it, and raises no alarm for it. A watched
+// worker is not told about the pause. A second pause replaces the reason and the end of the first.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -28179,8 +28279,8 @@ func (c *ClientWithResponses) PauseSubscriptionWithBodyWithResponse(ctx context.
 
 // PauseSubscriptionWithResponse Pause a subscription
 //
-// The owner must stop the subscription. The service refuses claims on it, and turns its alarm off. It does not
-// notify a worker that sends no `can_serve`. A second pause replaces the reason and the end.
+// The owner must stop the subscription. The service rejects claims on it, and raises no alarm for it. A watched
+// worker is not told about the pause. A second pause replaces the reason and the end of the first.
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -28195,7 +28295,8 @@ func (c *ClientWithResponses) PauseSubscriptionWithResponse(ctx context.Context,
 
 // ResumeSubscriptionWithResponse Resume a subscription
 //
-// Returns it to normal. Its pause, pin, rest and waits end, and the service forgets its bad runs.
+// This ends the subscription's pause, pin, rest period and backoff, and clears its record of failed and crashed
+// runs.
 //
 // Returns a wrapper object for the known response body format(s).
 //

@@ -607,7 +607,8 @@ type AuditRecord struct {
 
 // Capacity defines model for Capacity.
 type Capacity struct {
-	// CanLose How many workers can go, the largest first, before a subscription lacks a place. Absent without workers, if they offer different names, or beside workers that choose their own.
+	// CanLose How many workers the group can lose, the largest first, before a subscription has no room. It is absent if
+	// the group has no workers, if they offer different subscriptions, or if some are watched.
 	CanLose *int `json:"can_lose,omitempty"`
 
 	// Places The sum of their capacities. One without a limit has `--max-subscriptions`.
@@ -616,7 +617,7 @@ type Capacity struct {
 	// ServiceLimit The service's `--max-subscriptions`, if that limits a worker. A higher `capacity` does not raise it.
 	ServiceLimit *int `json:"service_limit,omitempty"`
 
-	// Used The subscriptions that have an owner, even a draining one.
+	// Used The subscriptions that have an owner, including owners that are draining.
 	Used int `json:"used"`
 
 	// Workers The healthy workers that send `can_serve`, and are not cordoned.
@@ -670,12 +671,14 @@ type CheckpointSave struct {
 	// JSON The value, as JSON text of up to 1 KiB. The text `null` clears it. Without this key, the value stays.
 	JSON *string `json:"json,omitempty"`
 
-	// Sequence At least 1, and larger with each save under a token. So a late heartbeat cannot bring back an older value.
-	// Send 0 with the last value of a grant that has ended without a stop order. It is refused, but after a restore it becomes a former value.
+	// Sequence A counter that starts at 1 and grows with each save under one token, so that a delayed heartbeat cannot
+	// bring back an older value. If a grant has ended without a stop order, send its last value with 0. The
+	// service does not store that as the checkpoint, but after a restore it keeps it as a former value.
 	Sequence int64 `json:"sequence"`
 
-	// Step The schedule and the results of a step. Send it when the handler starts, and with every later save. A save without
-	// it makes the service judge the handler as a loop. Counts begin at 0 with each grant, except `errors`.
+	// Step The schedule and the results of a step. Send it when the handler starts, and with every later save. If a save
+	// lacks it, the service treats the handler as a long-running loop instead of a step. Counts begin at 0 with each
+	// grant, except `errors`.
 	Step *StepReport `json:"step,omitempty"`
 
 	// StepAgeSeconds How long ago the last successful periodic step began. Without this key, the stored time stays.
@@ -768,7 +771,8 @@ type CordonRequest struct {
 	Reason *string `json:"reason,omitempty"`
 }
 
-// CrashDetection How soon the death of the worker's process would be noticed. A machine that vanishes always takes the heartbeat timeout. A worker that is gone has none.
+// CrashDetection How soon the service would notice the death of the worker's process. The loss of a whole machine always takes
+// the heartbeat timeout. It is absent for a worker that has ended.
 type CrashDetection struct {
 	// By Today `lifeline`, `connection` or `timeout`.
 	By     string `json:"by"`
@@ -786,7 +790,8 @@ type Delivery struct {
 	// Attempts The newest hundred, oldest first.
 	Attempts []DeliveryAttempt `json:"attempts"`
 
-	// Cause The reason for a dead delivery. The retry schedule ran out or a later event of its orphan or alarm has passed it, the queue was full, or the endpoint returned 410.
+	// Cause Why the delivery is dead: its retry schedule ran out, a later event of its orphan or alarm overtook it, the
+	// queue was full, or the endpoint returned 410.
 	Cause *string `json:"cause"`
 
 	// CreatedAt When the event was queued.
@@ -1149,18 +1154,18 @@ type ExplainedStep struct {
 
 // ExplainedWorker defines model for ExplainedWorker.
 type ExplainedWorker struct {
-	// Forbids False if the worker would get the work in the absence of a better one.
+	// Forbids True if the objection rules the worker out. If it is false, the worker would get the work if there were no better one.
 	Forbids    bool   `json:"forbids"`
 	InstanceID string `json:"instance_id"`
 
-	// Objection Why not this worker, such as `is full`. It is null for the one that would get the subscription next.
-	// For a group, it is null for each worker that can get work from balancing.
+	// Objection Why this worker is not chosen, such as `is full`. It is null for the worker that would get the subscription
+	// next. In a group's explanation, it is null for each worker that can get work from balancing.
 	Objection *string `json:"objection"`
 
-	// Subscriptions Those that it has, or is about to get.
+	// Subscriptions The subscriptions that the worker has, or is about to get.
 	Subscriptions int `json:"subscriptions"`
 
-	// Until When the objection lapses by time alone.
+	// Until When the objection expires, if it does so by itself.
 	Until   *time.Time `json:"until"`
 	Version *string    `json:"version"`
 }
@@ -1191,13 +1196,13 @@ type ExportedFormer struct {
 	// CheckpointJSON The value, as JSON text.
 	CheckpointJSON *string `json:"checkpoint_json,omitempty"`
 
-	// Earlier A later loss has superseded it.
+	// Earlier True if a newer former value of the same cause exists.
 	Earlier *bool `json:"earlier,omitempty"`
 
 	// LostAt When it became a former value.
 	LostAt time.Time `json:"lost_at"`
 
-	// PassedOver `keep_removed` no longer brings it back.
+	// PassedOver True if `keep_removed` no longer restores this value when the member is added again.
 	PassedOver *bool `json:"passed_over,omitempty"`
 
 	// PauseReason It is set if a removed member was paused.
@@ -1221,7 +1226,7 @@ type ExportedSubscription struct {
 	// CheckpointJSON The value, as JSON text. Without it, an import clears the checkpoint.
 	CheckpointJSON *string `json:"checkpoint_json,omitempty"`
 
-	// Config That of a member.
+	// Config The config, if the subscription is a member.
 	Config *json.RawMessage `json:"config,omitempty"`
 	Member *bool            `json:"member,omitempty"`
 
@@ -1239,7 +1244,7 @@ type ExportedSubscription struct {
 
 // FieldError defines model for FieldError.
 type FieldError struct {
-	// Detail The fault in this field.
+	// Detail What is wrong with this field.
 	Detail string `json:"detail"`
 
 	// Pointer A JSON pointer (RFC 6901) into the body. For a parameter, it is a slash and the parameter's name.
@@ -1251,7 +1256,7 @@ type FormerCheckpoint struct {
 	// Cause `removal`, `operator`, `restore`, `rollout` or `undo`. More may be added.
 	Cause string `json:"cause"`
 
-	// Earlier A later loss has superseded it.
+	// Earlier True if a newer former value of the same cause exists.
 	Earlier *bool `json:"earlier,omitempty"`
 
 	// LostAt When it became a former value.
@@ -1289,7 +1294,8 @@ type Grant struct {
 // GrantedCheckpoint What earlier owners have saved; empty if none has. It is left out once the subscription runs. If it is absent
 // before that, this version of the service keeps no checkpoints.
 type GrantedCheckpoint struct {
-	// Continues The token of this worker's run that was cut off. If the process still has that run's value, it is the newest, so use it instead of `json`.
+	// Continues Set if this worker's previous run was cut off, to that run's token. If the process still has that run's
+	// checkpoint in memory, it is newer, so use it instead of `json`.
 	Continues *int64 `json:"continues,omitempty"`
 
 	// JSON The value, as JSON text.
@@ -1340,10 +1346,10 @@ type GroupHealth struct {
 	// Alarms The open alarms, the most urgent first. Absent if there are none.
 	Alarms *[]Alarm `json:"alarms,omitempty"`
 
-	// Reason Words for people.
+	// Reason The reason for the state, as text for people.
 	Reason string `json:"reason"`
 
-	// Since When the oldest trouble began; null unless a person is needed.
+	// Since When the oldest problem began. It is null unless the state is `degraded` or `down`.
 	Since *time.Time `json:"since"`
 
 	// State `fine`; `changing` while work moves or has just gone down; `degraded` while a person is needed; or `down` if in addition nothing works. More may be added.
@@ -1352,7 +1358,7 @@ type GroupHealth struct {
 	// Tally A group's subscriptions by condition. Each is counted once, so the numbers add up to the total.
 	Tally *Tally `json:"tally,omitempty"`
 
-	// Total The subscriptions that are declared or offered, or that workers have chosen.
+	// Total All subscriptions that are declared, offered or watched.
 	Total int `json:"total"`
 
 	// Working The subscriptions that are running or handing over.
@@ -1443,7 +1449,8 @@ type HeartbeatReply struct {
 	// Assignments This worker's assignments that it has neither acknowledged nor reported.
 	Assignments []Assignment `json:"assignments"`
 
-	// CheckpointWaitSeconds Beside `saved`, after a flush or if the store limits its writes. For this time, send only the checkpoints of stopped handlers.
+	// CheckpointWaitSeconds Sent with `saved`, after a flush or if the store limits its writes. During this time, send only the
+	// checkpoints of stopped handlers.
 	CheckpointWaitSeconds *float64 `json:"checkpoint_wait_seconds,omitempty"`
 
 	// Claims This worker's active claims.
@@ -1481,23 +1488,25 @@ type HeartbeatReply struct {
 	// `rejoined`, the heartbeat ended a shutdown notification.
 	Outcome HeartbeatReplyOutcome `json:"outcome"`
 
-	// Prepare Beside `serve`, the subscriptions to load for a planned move. They have no token, so they must not write or
-	// serve yet. Each stays here until it is in `serve`. Cancel one that is in neither list, or whose config differs.
+	// Prepare Sent with `serve`. These subscriptions are about to move to this worker, which should load them now. They
+	// have no token yet, so they must not write or serve. Each stays in this list until it appears in `serve`.
+	// Cancel a preparation that is in neither list, or whose config has changed.
 	Prepare *[]Member `json:"prepare,omitempty"`
 
 	// ReceivedAt The service's clock.
 	ReceivedAt time.Time `json:"received_at"`
 
-	// Revision Numbers the list in `serve`. Ignore a list whose revision is below your `follows`.
-	// Without `serve`, it is the new revision of the list that you have.
+	// Revision The revision of the list in `serve`. Ignore a list whose revision is below your `follows`. If `serve` is
+	// absent, this is the new revision of the list that you already have.
 	Revision *int64 `json:"revision,omitempty"`
 
-	// Saved The response to `checkpoints`. Send again those that it lacks. If the key is absent although the heartbeat had
-	// checkpoints, this version of the service keeps none.
+	// Saved The receipts for the heartbeat's `checkpoints`. Send a checkpoint again if it has no receipt. If the key is
+	// absent although the heartbeat had checkpoints, this version of the service does not store checkpoints.
 	Saved *[]CheckpointReceipt `json:"saved,omitempty"`
 
-	// Serve For a sender of `can_serve`, the whole list that it should run. Start missing subscriptions, and stop
-	// unlisted ones. Restart those that run under another token. If the key is absent, change nothing.
+	// Serve For a worker that sends `can_serve`, the complete list of subscriptions that it should run. Start the
+	// missing ones, stop the unlisted ones, and restart those whose token has changed. If the key is absent,
+	// change nothing.
 	Serve *[]Grant `json:"serve,omitempty"`
 
 	// Status A `healthy` worker sends heartbeats. A `stale` one has sent none for longer than the timeout. A `draining` one has
@@ -1506,11 +1515,12 @@ type HeartbeatReply struct {
 	// `unknown` appears only in the response to an outdated shutdown notification about an unknown worker.
 	Status PeerStatus `json:"status"`
 
-	// Stop Beside `serve`, the subscriptions that the worker still owns and is asked to stop. Their next owners wait, so
-	// their handlers may finish what they have begun. A subscription that is in neither list is lost: stop it at once.
+	// Stop Sent with `serve`. The worker still owns these subscriptions, and is asked to stop them. Their next owners
+	// wait, so their handlers may finish what they have begun. A subscription that is in neither list has been
+	// lost, and must be stopped at once.
 	Stop *[]Stop `json:"stop,omitempty"`
 
-	// TakesResults Beside `serve`: the leader has `POST /v1/results`, and reads the `step` of a checkpoint.
+	// TakesResults Sent with `serve`. True if the leader supports `POST /v1/results`, and the field `step` of a checkpoint.
 	TakesResults *bool `json:"takes_results,omitempty"`
 
 	// VersionFailing True if runs keep failing on the sender's version during its rollout, and otherwise absent. Fail a readiness probe then, so that the rollout pauses.
@@ -1537,8 +1547,8 @@ type HeartbeatRequest struct {
 	// declared name with that prefix. It requires `incarnation`. `subscriptions` and `pending` must list everything that runs.
 	CanServe *[]string `json:"can_serve,omitempty"`
 
-	// Cannot With `can_serve`, subscriptions that the worker refuses, each with a reason; 16 KiB in all. Another worker gets
-	// them after a growing wait. To try one again, leave it out once it is no longer in `serve`.
+	// Cannot With `can_serve`, the subscriptions that the worker cannot run, each with a reason, up to 16 KiB in all.
+	// Another worker gets them after a backoff. To try one again, leave it out once it is no longer in `serve`.
 	Cannot *map[string]string `json:"cannot,omitempty"`
 
 	// Capacity With `can_serve`, the most subscriptions that the worker takes. 0 or absent means 1,000.
@@ -1548,10 +1558,10 @@ type HeartbeatRequest struct {
 	// them before it applies the rest of the heartbeat. One that it cannot store does not fail the heartbeat.
 	Checkpoints *[]CheckpointSave `json:"checkpoints,omitempty"`
 
-	// CrashCause With `can_serve`, why the previous incarnation has crashed. Its runs keep 200 bytes of it.
+	// CrashCause With `can_serve`, why the worker's previous process crashed. The service stores the first 200 bytes with the runs that the crash ended.
 	CrashCause *string `json:"crash_cause,omitempty"`
 
-	// Flush In a long-polling heartbeat with `checkpoints`, asks for the response as soon as they are stored.
+	// Flush In a long-polling heartbeat with `checkpoints`, true asks the service to respond as soon as they are stored.
 	Flush *bool `json:"flush,omitempty"`
 
 	// Follows With `can_serve`, the `revision` of the newest list that the worker has applied.
@@ -1583,8 +1593,9 @@ type HeartbeatRequest struct {
 	// The two lists share the limits of `subscriptions`.
 	Pending *[]string `json:"pending,omitempty"`
 
-	// Prepared With `can_serve`, send this key if the worker can load a subscription while its owner still serves it. It names
-	// those in `prepare` that are loaded, and may be empty. Never report them in `subscriptions` or `pending`.
+	// Prepared With `can_serve`, send this key if the worker can load a subscription while its owner still runs it. It
+	// lists the subscriptions from `prepare` that are loaded, and may be empty. Never list those in
+	// `subscriptions` or `pending`.
 	Prepared *[]string `json:"prepared,omitempty"`
 
 	// Progress A number that changes whenever the process makes progress, such as the count of handled messages. Without
@@ -1605,8 +1616,8 @@ type HeartbeatRequest struct {
 	// reaches the heartbeat timeout although the service has answered, the worker times out as if it were cut off.
 	UnansweredSeconds *float64 `json:"unanswered_seconds,omitempty"`
 
-	// Unproved With `can_serve`, the running subscriptions whose first step is under way. After bad runs, the service does
-	// not take the time that passes as proof that they work again.
+	// Unproved With `can_serve`, the running subscriptions whose first step has not finished yet. If such a subscription
+	// has failed before, the time that it runs does not count as proof that it works again.
 	Unproved *[]string `json:"unproved,omitempty"`
 
 	// Work The worker's progress, by subscription. The service ignores names that are not in `subscriptions`.
@@ -1615,19 +1626,19 @@ type HeartbeatRequest struct {
 
 // ImportReply defines model for ImportReply.
 type ImportReply struct {
-	// Checkpoints Those that get another value.
+	// Checkpoints The checkpoints whose value changes.
 	Checkpoints int `json:"checkpoints"`
 
 	// FormerCheckpoints The former values in the request. An older version ignores them, and omits this.
 	FormerCheckpoints *int `json:"former_checkpoints,omitempty"`
 
-	// Members Those that are new, or get another config.
+	// Members The members that are new, or whose config changes.
 	Members int `json:"members"`
 
-	// NeedsHandoff The export is from another cluster, whose tokens may be higher. `POST /v1/leader/handoff` raises this one's, because a new leader takes them from its clock.
+	// NeedsHandoff True if the export is from another cluster, whose fencing tokens may be higher. Call `POST /v1/leader/handoff` first, because a new leader derives higher tokens from its clock.
 	NeedsHandoff bool `json:"needs_handoff"`
 
-	// Pauses Those that are new.
+	// Pauses The pauses that are new.
 	Pauses int `json:"pauses"`
 
 	// Running The subscriptions that have an owner here.
@@ -1636,13 +1647,13 @@ type ImportReply struct {
 
 // ImportRequest defines model for ImportRequest.
 type ImportRequest struct {
-	// DryRun Change nothing. It checks no quota.
+	// DryRun If true, nothing is changed. A dry run does not check quotas.
 	DryRun *bool `json:"dry_run,omitempty"`
 
 	// FormerCheckpoints Some or all of the export's. They join the former values that the group has.
 	FormerCheckpoints *[]ExportedFormer `json:"former_checkpoints,omitempty"`
 
-	// HighestToken That of the export. If this cluster's tokens are lower, only a dry run is accepted.
+	// HighestToken The export's `highest_token`. If this cluster's tokens are lower, only a dry run is accepted.
 	HighestToken int64 `json:"highest_token"`
 
 	// Subscriptions Some or all of the export's.
@@ -1663,7 +1674,7 @@ type Leader struct {
 	// IsLeader Whether this replica leads.
 	IsLeader bool `json:"is_leader"`
 
-	// Replica The identity of the replica that responses.
+	// Replica The identity of the replica that sent this response.
 	Replica string `json:"replica"`
 }
 
@@ -1678,13 +1689,13 @@ type Lifeline struct {
 
 // LifelineRequest defines model for LifelineRequest.
 type LifelineRequest struct {
-	// Group As in the worker's heartbeats.
+	// Group The same value as in the worker's heartbeats.
 	Group *string `json:"group,omitempty"`
 
-	// Incarnation As in the worker's heartbeats.
+	// Incarnation The same value as in the worker's heartbeats.
 	Incarnation string `json:"incarnation"`
 
-	// InstanceID As in the worker's heartbeats.
+	// InstanceID The same value as in the worker's heartbeats.
 	InstanceID string `json:"instance_id"`
 
 	// LocalIP The IP address of the worker's end of this connection, without brackets.
@@ -1746,7 +1757,7 @@ type MemberList struct {
 	Total      int      `json:"total"`
 }
 
-// MemberRequest Other keys are refused, because a config without its wrapper would erase the stored one.
+// MemberRequest Other keys are rejected, because sending a config without this wrapper would erase the stored one.
 type MemberRequest struct {
 	// Config As in a `Member`.
 	Config *json.RawMessage `json:"config,omitempty"`
@@ -1896,13 +1907,13 @@ type Owners struct {
 	// Owners The workers that serve something.
 	Owners []Owner `json:"owners"`
 
-	// Version It grows, also across leaders. Ignore a map with a lower one.
+	// Version The map's version, which only grows, even across leaders. Ignore a map with a lower version than you have.
 	Version int64 `json:"version"`
 }
 
 // Part defines model for Part.
 type Part struct {
-	// Caution A setting of the engine that endangers it, and the remedy.
+	// Caution A dangerous setting of the store or the bus, and how to fix it.
 	Caution *string `json:"caution,omitempty"`
 
 	// Filling Present while the store uses 70% of its limit or more. It has the size and the remedy.
@@ -1918,7 +1929,7 @@ type Part struct {
 	Overload *string `json:"overload,omitempty"`
 	Ready    bool    `json:"ready"`
 
-	// Reason The cause and a remedy; null while ready.
+	// Reason Why the part is not ready, and how to fix that. It is null while the part is ready.
 	Reason *string `json:"reason"`
 
 	// Since When its state last changed.
@@ -1964,7 +1975,8 @@ type Peer struct {
 	ClockSkewSeconds *float64 `json:"clock_skew_seconds"`
 	Cordon           *Cordon  `json:"cordon,omitempty"`
 
-	// CrashDetection How soon the death of the worker's process would be noticed. A machine that vanishes always takes the heartbeat timeout. A worker that is gone has none.
+	// CrashDetection How soon the service would notice the death of the worker's process. The loss of a whole machine always takes
+	// the heartbeat timeout. It is absent for a worker that has ended.
 	CrashDetection *CrashDetection `json:"crash_detection,omitempty"`
 
 	// Directives Operators' requests to this worker.
@@ -2076,7 +2088,7 @@ type Placement struct {
 	// Cause Why it does not work, in words for people: the handler's error, for example. Absent while it is served.
 	Cause *string `json:"cause,omitempty"`
 
-	// Condition `unserved` is `missing` after `subscription.unserved` was emitted.
+	// Condition A `missing` subscription becomes `unserved` when the service emits `subscription.unserved` for it.
 	Condition PlacementCondition `json:"condition"`
 
 	// Config Its member's config.
@@ -2089,10 +2101,10 @@ type Placement struct {
 	FencingToken int64  `json:"fencing_token"`
 	Group        string `json:"group"`
 
-	// LeftBy The worker that had chosen it, while it needs a new owner.
+	// LeftBy The watched worker that has left the subscription, while it needs a new owner.
 	LeftBy *string `json:"left_by,omitempty"`
 
-	// Member True if it was added by itself, apart from the workload.
+	// Member True if the subscription was added as a member, rather than by the workload.
 	Member *bool `json:"member,omitempty"`
 
 	// MissingSince Null while it is served or paused.
@@ -2136,14 +2148,14 @@ type Placement struct {
 	// State One word for people: `served`, `starting`, `stopping`, `waiting`, `failing`, `resting`, `stalled`, `conflict` or `paused`. More may be added.
 	State *string `json:"state,omitempty"`
 
-	// StateSince When it last worked. If it is served or paused, when that began. Absent if no record tells.
+	// StateSince When the subscription last worked, or since when it has been served or paused. It is absent if that is unknown.
 	StateSince *time.Time `json:"state_since,omitempty"`
 
 	// Step Absent unless the handler is a step whose worker reports its results.
 	Step         *Step  `json:"step,omitempty"`
 	Subscription string `json:"subscription"`
 
-	// Undeclared True if the service knows it only from workers that have chosen it.
+	// Undeclared True if the subscription is only watched: no workload declares it, and no worker offers it.
 	Undeclared *bool `json:"undeclared,omitempty"`
 
 	// Weight Its load over the last minutes, where 1 is the group's average. Absent unless it reports `load`.
@@ -2153,7 +2165,7 @@ type Placement struct {
 	Work *Work `json:"work"`
 }
 
-// PlacementCondition `unserved` is `missing` after `subscription.unserved` was emitted.
+// PlacementCondition A `missing` subscription becomes `unserved` when the service emits `subscription.unserved` for it.
 type PlacementCondition string
 
 // PlacementList defines model for PlacementList.
@@ -2340,25 +2352,25 @@ type ResultsReply struct {
 	// CheckpointWaitSeconds For this time, send only the checkpoints of stopped handlers.
 	CheckpointWaitSeconds *float64 `json:"checkpoint_wait_seconds,omitempty"`
 
-	// GatherSeconds For this time, collect ordinary successes. A flush, an error or a stop need not wait.
+	// GatherSeconds During this time, collect the results of successful steps instead of sending each. A flush, an error or a stop may be sent at once.
 	GatherSeconds *float64 `json:"gather_seconds,omitempty"`
 
-	// Saved Send again what it does not list.
+	// Saved The receipts. Send a checkpoint again if it has none.
 	Saved []CheckpointReceipt `json:"saved"`
 }
 
 // ResultsRequest defines model for ResultsRequest.
 type ResultsRequest struct {
-	// Checkpoints Those with news, up to 256 KiB.
+	// Checkpoints The checkpoints that have changed, up to 256 KiB in all.
 	Checkpoints []CheckpointSave `json:"checkpoints"`
 
-	// Follows As in the worker's heartbeats. It reveals a restore of the store.
+	// Follows The same value as in the worker's heartbeats. It lets the service detect that its store was restored.
 	Follows *int64 `json:"follows,omitempty"`
 
-	// Group As in the worker's heartbeats.
+	// Group The same value as in the worker's heartbeats.
 	Group *string `json:"group,omitempty"`
 
-	// InstanceID As in the worker's heartbeats.
+	// InstanceID The same value as in the worker's heartbeats.
 	InstanceID string `json:"instance_id"`
 }
 
@@ -2366,17 +2378,18 @@ type ResultsRequest struct {
 type Rollout struct {
 	Counts WorkloadCounts `json:"counts"`
 
-	// DashboardURL The page of the judged version's rollout. Absent without a rollout, or without `--dashboard-url`.
+	// DashboardURL The dashboard's page for the rollout of `version`. It is absent without a rollout, or without `--dashboard-url`.
 	DashboardURL *string `json:"dashboard_url,omitempty"`
 	Group        string  `json:"group"`
 
-	// Judgement Present if the workers choose their own work. The dashboard and the group's health show the same result.
+	// Judgement Present for watched work. The dashboard and the group's health show the same result.
 	Judgement *RolloutJudgement `json:"judgement,omitempty"`
 
-	// LongestGapSeconds The longest time for which a subscription did not run since the judged version began. Open gaps count.
+	// LongestGapSeconds The longest time for which a subscription did not run since `version` appeared, including gaps that have not
+	// ended.
 	LongestGapSeconds float64 `json:"longest_gap_seconds"`
 
-	// Stepped How many of them had their last success on the judged version.
+	// Stepped How many of those had their last success on `version`.
 	Stepped *int `json:"stepped,omitempty"`
 
 	// Steps How many subscriptions are steps, apart from the paused ones. Absent for none.
@@ -2385,20 +2398,21 @@ type Rollout struct {
 	// Uncertain True if the store or the bus was down during the rollout, so that the longest gap may be wrong.
 	Uncertain *bool `json:"uncertain,omitempty"`
 
-	// Verdict It is `failing` while the judged version fails in a rollout. Otherwise it is `progressing` while that version
-	// has no worker, another version has work or can get some, or work moves. Otherwise it is `complete`. More may be added.
+	// Verdict It is `failing` while `version` keeps failing in a rollout. It is `progressing` while that version has no
+	// worker, while another version has work or can get some, or while work is moving. Otherwise it is `complete`.
+	// More may be added.
 	Verdict string `json:"verdict"`
 
-	// Version The judged version; null if its workers have no such label.
+	// Version The version that the verdict is about. It is null if its workers have no such label.
 	Version *string `json:"version"`
 
-	// Versions The oldest first, and the judged one last.
+	// Versions The group's versions, from the oldest to the one that the verdict is about.
 	Versions []RolloutVersion `json:"versions"`
 
-	// WaitingFor If the workers choose their own work: one thing that is lacking, in words for people.
+	// WaitingFor For watched work, one thing that the rollout is still waiting for, as text for people.
 	WaitingFor *string `json:"waiting_for,omitempty"`
 
-	// Watched True if the workers choose their own work.
+	// Watched True if the group's work is watched rather than placed.
 	Watched *bool `json:"watched,omitempty"`
 }
 
@@ -2408,7 +2422,7 @@ type RolloutHistory struct {
 	Rollouts []RolloutRecord `json:"rollouts"`
 }
 
-// RolloutJudgement Present if the workers choose their own work. The dashboard and the group's health show the same result.
+// RolloutJudgement Present for watched work. The dashboard and the group's health show the same result.
 type RolloutJudgement struct {
 	// NewestWorkerSeconds How long ago the version's newest worker started. Absent if it has no worker.
 	NewestWorkerSeconds *float64 `json:"newest_worker_seconds,omitempty"`
@@ -2435,8 +2449,8 @@ type RolloutRecord struct {
 	// EndedAt Null while it lasts.
 	EndedAt *time.Time `json:"ended_at"`
 
-	// FirstDrainAt If an old worker that chooses its own work drained before `began_at`, and the new version took over that work:
-	// when the first such drain began. The rollout's duration then counts from this time.
+	// FirstDrainAt For watched work whose old workers drained before `began_at`, the start of the first drain whose work the
+	// new version took over. The rollout's duration then counts from this time.
 	FirstDrainAt *time.Time `json:"first_drain_at,omitempty"`
 
 	// From The versions that it replaces. Workers without the label have an empty one.
@@ -2448,7 +2462,7 @@ type RolloutRecord struct {
 	// Moves How often a subscription was granted again, retries included.
 	Moves int `json:"moves"`
 
-	// Reason If the workers choose their own work: why it ended without being complete, in words for people.
+	// Reason For watched work, why the rollout ended without being complete, as text for people.
 	Reason *string `json:"reason,omitempty"`
 
 	// Summary The verdict as a sentence for people.
@@ -2470,17 +2484,18 @@ type RolloutVersion struct {
 	// BadRuns Its runs that failed or crashed in the last hour.
 	BadRuns int `json:"bad_runs"`
 
-	// Failing Up to 20 subscriptions that fail on the version, first those that make it failing. It is not failing if the list is empty.
+	// Failing Up to 20 subscriptions that fail on the version, starting with those because of which it counts as failing.
+	// If the list is empty, the version is not failing.
 	Failing []string `json:"failing"`
 
 	// Stalled Its stalled subscriptions.
 	Stalled int `json:"stalled"`
 
-	// Subscriptions Those that its workers own.
+	// Subscriptions The subscriptions that the version's workers own.
 	Subscriptions int     `json:"subscriptions"`
 	Version       *string `json:"version"`
 
-	// Workers Those that are healthy or still draining.
+	// Workers The version's workers that are healthy or still draining.
 	Workers int `json:"workers"`
 }
 
@@ -2493,7 +2508,8 @@ type RotateSecretRequest struct {
 	Secret *string `json:"secret,omitempty"`
 }
 
-// Run One grant of a subscription, to one worker and with one fencing token. A failed preparation is a run too, with the token 0.
+// Run The period in which one worker owns a subscription under one fencing token. A failed preparation is a run too,
+// with the token 0.
 type Run struct {
 	// Detail The handler's error, or the cause of the move; at most 200 bytes.
 	Detail *string `json:"detail"`
@@ -2620,7 +2636,7 @@ type ShutdownRequest struct {
 	// Subscriptions The subscriptions that the worker leaves. The default is the list in its last heartbeat.
 	Subscriptions *[]string `json:"subscriptions,omitempty"`
 
-	// Transient As in a heartbeat.
+	// Transient The same as `transient` in a heartbeat.
 	Transient *bool `json:"transient,omitempty"`
 }
 
@@ -2718,10 +2734,11 @@ type Step struct {
 	SucceededAt *time.Time `json:"succeeded_at,omitempty"`
 }
 
-// StepReport The schedule and the results of a step. Send it when the handler starts, and with every later save. A save without
-// it makes the service judge the handler as a loop. Counts begin at 0 with each grant, except `errors`.
+// StepReport The schedule and the results of a step. Send it when the handler starts, and with every later save. If a save
+// lacks it, the service treats the handler as a long-running loop instead of a step. Counts begin at 0 with each
+// grant, except `errors`.
 type StepReport struct {
-	// CutBy The setting that has cut the step, in words for its run.
+	// CutBy The setting because of which the step was cancelled, as text for the record of its run.
 	CutBy *string `json:"cut_by,omitempty"`
 
 	// DueInSeconds When the next step is due. It stays negative until that step has succeeded.
@@ -2748,7 +2765,7 @@ type StepReport struct {
 	// Failed How many steps have failed.
 	Failed *int64 `json:"failed,omitempty"`
 
-	// StopInSeconds While a running step delays a stop: when the worker will cut it. Until then it counts as served.
+	// StopInSeconds If a running step is delaying a stop, the time until the worker cancels it. Until then, the subscription counts as served.
 	StopInSeconds *float64 `json:"stop_in_seconds,omitempty"`
 
 	// Succeeded How many steps have succeeded. The first ends the state `failing`.
@@ -2765,10 +2782,11 @@ type StepReport struct {
 type Stop struct {
 	FencingToken int64 `json:"fencing_token"`
 
-	// Last True in a drain if no other worker offers the subscription. Stop within 7 s of the drain's start then.
+	// Last True during a drain if no other worker offers the subscription. In that case, stop it within 7 s of the
+	// drain's start.
 	Last *bool `json:"last,omitempty"`
 
-	// PatienceSeconds The move is in no hurry, so a running step may go on for this long. A later response may withdraw it.
+	// PatienceSeconds Set if the move is not urgent, so that a running step may continue for this long. A later response may withdraw it.
 	PatienceSeconds *float64 `json:"patience_seconds,omitempty"`
 
 	// Reason `moved`, `drained`, `paused`, `removed`, `restarted` or `failed`. More may be added.
@@ -2817,10 +2835,10 @@ type Summary struct {
 
 // Tally A group's subscriptions by condition. Each is counted once, so the numbers add up to the total.
 type Tally struct {
-	// CrashLooping A worker has chosen them, but their workers keep crashing.
+	// CrashLooping They are watched, and their workers keep crashing.
 	CrashLooping int `json:"crash_looping"`
 
-	// HandingOver Workers have chosen them, and all of those are shutting down.
+	// HandingOver They are watched, and all of their workers are shutting down.
 	HandingOver int `json:"handing_over"`
 
 	// Paused An operator has paused them.
@@ -2862,7 +2880,7 @@ type UndoRequest struct {
 	// Pattern A name, a range, or an open range such as `tenant-{..}`.
 	Pattern string `json:"pattern"`
 
-	// WithinSeconds Only the values that were lost so recently. With 0, all.
+	// WithinSeconds Only the values that were lost within this many seconds. 0 means no limit.
 	WithinSeconds *float64 `json:"within_seconds,omitempty"`
 }
 
@@ -2985,7 +3003,7 @@ type WebhookPatch struct {
 	// EventTypes Replaces all of them.
 	EventTypes *[]string `json:"event_types,omitempty"`
 
-	// Format It must stay as it is.
+	// Format The format cannot be changed, so this must be absent or the current one.
 	Format *string `json:"format,omitempty"`
 
 	// Groups Replaces all of them; an empty list means all groups.
@@ -3067,8 +3085,9 @@ type Work struct {
 	// Position A number that changes whenever the subscription makes progress, such as an offset.
 	Position *int64 `json:"position,omitempty"`
 
-	// Reports How often the handler has reported. If it stays the same for `report_within`, the subscription is stalled.
-	// A periodic step has such a limit by default. While a step waits for its time, it needs no entry.
+	// Reports A count of the handler's progress reports. If it does not change for `report_within`, the subscription is
+	// stalled. A periodic step has such a limit by default. A step that is waiting for its next run needs no
+	// entry.
 	Reports *int64 `json:"reports,omitempty"`
 }
 
@@ -3707,10 +3726,10 @@ type ListFormerCheckpointsParams struct {
 	// Cause Only the values with this cause.
 	Cause *string `form:"cause,omitempty" json:"cause,omitempty"`
 
-	// Earlier List instead the values that a later loss has superseded.
+	// Earlier If true, list the older values that a later one of the same cause has superseded.
 	Earlier *bool `form:"earlier,omitempty" json:"earlier,omitempty"`
 
-	// WithinSeconds Only the values that were lost so recently. With 0, all.
+	// WithinSeconds Only the values that were lost within this many seconds. 0 means no limit.
 	WithinSeconds *float64 `form:"within_seconds,omitempty" json:"within_seconds,omitempty"`
 
 	// Limit The most records in a page.
@@ -3734,7 +3753,7 @@ type ListMembersParams struct {
 
 // GetOwnersParams defines parameters for GetOwners.
 type GetOwnersParams struct {
-	// Version With `wait`, the `version` of the last response, or 0. The service responds when it has another.
+	// Version With `wait`, the `version` of the last response, or 0. The service responds when the version has changed.
 	Version *int64 `form:"version,omitempty" json:"version,omitempty"`
 
 	// Wait Waits for a change for at most this long, such as `30s`; up to a minute.
@@ -3743,7 +3762,9 @@ type GetOwnersParams struct {
 
 // GetRolloutParams defines parameters for GetRollout.
 type GetRolloutParams struct {
-	// Version The version to judge. The default is that of the group's rollout, or else the one whose workers started last. A pipeline should name its version, or it can read `complete` before the first new worker has joined.
+	// Version The version to report on. The default is that of the group's rollout, or else the one whose workers started
+	// last. A pipeline should name its version, because it could otherwise read `complete` before the first new
+	// worker has joined.
 	Version *string `form:"version,omitempty" json:"version,omitempty"`
 }
 
@@ -4107,7 +4128,7 @@ type ServerInterface interface {
 	// GetExplanation Explain a placement, or balancing
 	// (GET /v1/workloads/{group}/explanation)
 	GetExplanation(ctx echo.Context, group GroupPath, params GetExplanationParams) error
-	// ExportGroup Read all that is needed to restore or move a group
+	// ExportGroup Export a group, to restore or move it
 	// (GET /v1/workloads/{group}/export)
 	ExportGroup(ctx echo.Context, group GroupPath) error
 	// ExportGroupWithFormer Export a group with its checkpoints' former values
@@ -4119,7 +4140,7 @@ type ServerInterface interface {
 	// AcceptCheckpoints Keep the restored checkpoints, and end their alarm
 	// (POST /v1/workloads/{group}/former-checkpoints/accept)
 	AcceptCheckpoints(ctx echo.Context, group GroupPath) error
-	// UndoCheckpoints Bring former values back, and restart their handlers
+	// UndoCheckpoints Restore former checkpoint values, and restart their handlers
 	// (POST /v1/workloads/{group}/former-checkpoints/undo)
 	UndoCheckpoints(ctx echo.Context, group GroupPath) error
 	// ImportGroup Import an export, and restart its handlers
@@ -4143,7 +4164,7 @@ type ServerInterface interface {
 	// RetrySubscriptions Retry failed subscriptions now
 	// (POST /v1/workloads/{group}/retry)
 	RetrySubscriptions(ctx echo.Context, group GroupPath) error
-	// GetRollout Judge a rollout
+	// GetRollout Get the verdict on a rollout
 	// (GET /v1/workloads/{group}/rollout)
 	GetRollout(ctx echo.Context, group GroupPath, params GetRolloutParams) error
 	// ListRollouts List a group's rollouts
@@ -9374,7 +9395,7 @@ type StrictServerInterface interface {
 	// GetExplanation Explain a placement, or balancing
 	// (GET /v1/workloads/{group}/explanation)
 	GetExplanation(ctx context.Context, request GetExplanationRequestObject) (GetExplanationResponseObject, error)
-	// ExportGroup Read all that is needed to restore or move a group
+	// ExportGroup Export a group, to restore or move it
 	// (GET /v1/workloads/{group}/export)
 	ExportGroup(ctx context.Context, request ExportGroupRequestObject) (ExportGroupResponseObject, error)
 	// ExportGroupWithFormer Export a group with its checkpoints' former values
@@ -9386,7 +9407,7 @@ type StrictServerInterface interface {
 	// AcceptCheckpoints Keep the restored checkpoints, and end their alarm
 	// (POST /v1/workloads/{group}/former-checkpoints/accept)
 	AcceptCheckpoints(ctx context.Context, request AcceptCheckpointsRequestObject) (AcceptCheckpointsResponseObject, error)
-	// UndoCheckpoints Bring former values back, and restart their handlers
+	// UndoCheckpoints Restore former checkpoint values, and restart their handlers
 	// (POST /v1/workloads/{group}/former-checkpoints/undo)
 	UndoCheckpoints(ctx context.Context, request UndoCheckpointsRequestObject) (UndoCheckpointsResponseObject, error)
 	// ImportGroup Import an export, and restart its handlers
@@ -9410,7 +9431,7 @@ type StrictServerInterface interface {
 	// RetrySubscriptions Retry failed subscriptions now
 	// (POST /v1/workloads/{group}/retry)
 	RetrySubscriptions(ctx context.Context, request RetrySubscriptionsRequestObject) (RetrySubscriptionsResponseObject, error)
-	// GetRollout Judge a rollout
+	// GetRollout Get the verdict on a rollout
 	// (GET /v1/workloads/{group}/rollout)
 	GetRollout(ctx context.Context, request GetRolloutRequestObject) (GetRolloutResponseObject, error)
 	// ListRollouts List a group's rollouts
