@@ -68,7 +68,7 @@ func readWorkloadFiles(files []string, group string, stdin io.Reader) (all []dec
 
 // explainYAML rewords an error of the YAML decoder for the author of the file.
 func explainYAML(file string, err error) error {
-	text := strings.NewReplacer("into []cli.fileName", "into a list: [a, b]",
+	text := strings.NewReplacer("into []cli.subscriptionItem", "into a list: [a, b]",
 		"cannot unmarshal !!seq into cli.workloadDocument", "this is a list; separate workloads with a line ---",
 		"cli.workloadDocument", "a workload").Replace(err.Error())
 	return usageError("%s: %s; see `coordsvc workload apply --help`", file, text)

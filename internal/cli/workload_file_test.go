@@ -49,6 +49,7 @@ func TestReadWorkloads_NamesTheMistake(t *testing.T) {
 		"":                                      "declares no workload",
 		"group: g\n":                            "needs group and subscriptions",
 		"group: g\nsubscriptions: [p-{0..3}]\n": "put a range in quotes",
+		"group: g\nsubscriptions: stock\n":      "into a list: [a, b]",
 		group + "alert_after: 30\n":             `line 3: "30" is not a duration`,
 		group + "alertafter: 30s\n":             "line 3: there is no setting alertafter (did you mean alert_after?)",
 		group + "z: 1\na: 2\n":                  "line 3: there is no setting z\nline 4: there is no setting a",
