@@ -20,7 +20,8 @@ import (
 const briefLifeline, longestLifelinePause = 5 * time.Second, 10 * time.Minute
 
 // lifeline is a connection that stays open and unused while the worker runs. If the process dies, its kernel closes the
-// connection, and the service moves the work after a second. Only the goroutine of the heartbeats calls keep and close.
+// connection, and the service moves the work after a second. Only the goroutine of the heartbeats calls ensureOpen and
+// close.
 type lifeline struct {
 	w *Worker
 	// id is the worker's id at the last attempt, and cancel ends that attempt.

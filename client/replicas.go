@@ -117,13 +117,13 @@ func request[T any](ctx context.Context, r *replicas, do call) (*T, error) {
 	return requestWithTimeout[T](ctx, r, r.timeout, do)
 }
 
-// requestWithTimeout is like ask, with the given timeout for each server.
+// requestWithTimeout is like request, with the given timeout for each server.
 func requestWithTimeout[T any](ctx context.Context, r *replicas, limit time.Duration, do call) (*T, error) {
 	return requestWithFailover[T](ctx, r, requestTimeouts{limit: limit},
 		func(ctx context.Context, at *rest.Client, _ bool) (*http.Response, error) { return do(ctx, at) })
 }
 
-// longPoll is like ask, for a long poll. Only the first server is asked to delay its response.
+// longPoll is like request, for a long poll. Only the first server is asked to delay its response.
 func longPoll[T any](ctx context.Context, r *replicas, hold time.Duration, do longPollCall) (*T, error) {
 	return requestWithFailover[T](ctx, r, requestTimeouts{limit: r.timeout, hold: hold}, do)
 }

@@ -137,8 +137,8 @@ func (s *Share) countReport() {
 }
 
 // describeWork returns the share's progress for a heartbeat. The service detects a stall by a count of reports that
-// stops growing, so a waiting step keeps counting until the service knows that it is a step. The caller must hold the
-// worker's mutex.
+// stops growing, so each heartbeat counts a report for a step that is waiting normally. The count is omitted once the
+// service knows that it is a step, unless the step reports a position. The caller must hold the worker's mutex.
 func (s *Share) describeWork() rest.Work {
 	if s.loop == nil || !s.loop.isWaitingNormally() {
 		return s.work

@@ -178,8 +178,9 @@ func (l *stepLoop) awaitSlot(ctx context.Context) (taken bool) {
 	return false
 }
 
-// isWaitingNormally reports whether the step is not due yet, or is in a queue that has moved since the last call. It
-// may wait in the queue for at most one period. The caller must hold the worker's mutex.
+// isWaitingNormally reports whether the step has a good reason not to be running: it is not due yet, or it waits for
+// one of the Options.AtOnce slots while other steps keep getting theirs. Waiting for a slot for longer than one period
+// is not normal. The caller must hold the worker's mutex.
 func (l *stepLoop) isWaitingNormally() bool {
 	if !l.queued {
 		return time.Now().Before(l.wakeAt)

@@ -133,7 +133,8 @@ func (b *Bus) bind(ch *amqp.Channel, t topology) error {
 
 // keepBound declares the bindings again every few seconds. RabbitMQ silently drops them when their exchange is deleted,
 // so a recreated exchange would deliver nothing. If the exchange or the dead-letter queue is missing, it sends an error
-// to ended, which makes the bus declare everything again.
+// to ended, which makes the bus declare everything again. That queue is checked here because it has no consumer that
+// would notice its deletion.
 func (b *Bus) keepBound(ctx context.Context, conn *amqp.Connection, t topology, ended chan<- error) {
 	for bus.SleepWithJitter(ctx, b.options.Silence) {
 		if err := b.bindAgain(conn, t); err != nil {

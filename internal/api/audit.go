@@ -29,7 +29,7 @@ func (a *API) withAuditInfo(r *http.Request, operation string) *http.Request {
 	if !byOperator {
 		return r
 	}
-	return author.Mark(r, model.ViaAPI, call.Audit)
+	return author.WithAuthor(r, model.ViaAPI, call.Audit)
 }
 
 func (h *handlers) ListAudit(

@@ -71,7 +71,7 @@ func (h *handlers) ListFormerCheckpoints(
 		return nil, model.Invalid("/group", "is empty")
 	}
 	filter := formerFilter(wire.Value(r.Params.Pattern), r.Params.Cause, r.Params.WithinSeconds, r.Params.Earlier)
-	list, err := h.reader.Formers(r.Group, filter, page(r.Params.Limit, r.Params.Cursor))
+	list, err := h.reader.FormerCheckpoints(r.Group, filter, page(r.Params.Limit, r.Params.Cursor))
 	return apigen.ListFormerCheckpoints200JSONResponse{
 		Items: mapSlice(list.Items, formerCheckpoint), NextCursor: orNull(list.NextCursor), Total: list.Total,
 	}, err

@@ -80,7 +80,7 @@ func (e *Export) Encode(to io.Writer) error {
 	w := bufio.NewWriter(to)
 	err = writeList(w, before+`"subscriptions":`, e.subscriptions)
 	if err == nil && e.withFormer {
-		err = writeList(w, `,"former_checkpoints":`, e.formers)
+		err = writeList(w, `,"former_checkpoints":`, e.formerValues)
 	}
 	if err != nil {
 		return err
@@ -116,8 +116,8 @@ func (e *Export) subscriptions(yield func(any) bool) {
 	}
 }
 
-func (e *Export) formers(yield func(any) bool) {
-	for f := range e.from.AllFormers(e.head.Group) {
+func (e *Export) formerValues(yield func(any) bool) {
+	for f := range e.from.AllFormerCheckpoints(e.head.Group) {
 		out := apigen.ExportedFormer{
 			Subscription: f.Subscription, Cause: string(f.Cause), LostAt: responseTime(f.LostAt),
 			CheckpointJSON: orNull(f.Value),

@@ -26,7 +26,7 @@ func (h *handlers) ImportGroup(
 	}
 	for i, b := range wire.Value(r.Body.FormerCheckpoints) {
 		at := "/former_checkpoints/" + strconv.Itoa(i)
-		in.Formers = append(in.Formers, state.FormerCheckpoint{
+		in.FormerValues = append(in.FormerValues, state.FormerCheckpoint{
 			Checkpoint: model.Checkpoint{Value: model.CheckpointValue(wire.Value(b.CheckpointJSON))},
 			Group:      r.Group, Subscription: b.Subscription, Cause: model.FormerCause(b.Cause),
 			LostAt:  readTime(&wrong, at+"/lost_at", &b.LostAt),
@@ -40,7 +40,7 @@ func (h *handlers) ImportGroup(
 	n, err := h.service.Import(ctx, in)
 	return apigen.ImportGroup200JSONResponse{
 		Members: n.Members, Checkpoints: n.Checkpoints, Pauses: n.Pauses, Running: n.Running,
-		NeedsHandoff: n.NeedsHandoff, FormerCheckpoints: new(len(in.Formers)),
+		NeedsHandoff: n.NeedsHandoff, FormerCheckpoints: new(len(in.FormerValues)),
 	}, err
 }
 

@@ -111,7 +111,7 @@ func clientRequest(r *http.Request, trusted []netip.Prefix) *http.Request {
 		}
 	}
 	if r.Header.Get("X-Forwarded-Proto") == "https" {
-		out.URL.Scheme = "https" // assumed when the proxy sends no scheme; see auth.OverTLS
+		out.URL.Scheme = "https" // normally empty in a server request; auth.OverTLS reads it
 	}
 	if host := r.Header.Get("X-Forwarded-Host"); host != "" && !strings.ContainsAny(host, ",/ ") {
 		out.Host = host

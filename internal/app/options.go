@@ -65,7 +65,8 @@ type Options struct {
 	// DisconnectTimeout is how long a worker has to reconnect after its long-polling heartbeat broke. 0 turns that
 	// check off.
 	DisconnectTimeout time.Duration
-	// LifelineTimeout is how long a worker has to reconnect after its lifeline connection has closed.
+	// LifelineTimeout is how long a worker has to reconnect after its lifeline connection has closed. 0 turns that
+	// check off.
 	LifelineTimeout time.Duration
 	PeerRetention   time.Duration
 	MaxDrain        time.Duration

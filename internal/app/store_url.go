@@ -17,7 +17,8 @@ import (
 
 // StoreOptions configures a store and elector that is selected by a URL.
 type StoreOptions struct {
-	// URL is a file that holds the URL. It is reread, so that credentials can be rotated.
+	// URL is the store's URL, and URLFile a file that holds it instead. The file is reread, so that credentials can be
+	// rotated.
 	URL, URLFile string
 	TLS          endpoint.TLSFiles
 	// Lease is how long an unresponsive leader keeps its lock. PostgreSQL has a setting of its own.

@@ -41,7 +41,8 @@ func (id *Identity) Conditions() (all []string) {
 	return all
 }
 
-// CheckIssuerURL rejects an issuer's URL that does not use TLS, because its keys could be forged in transit.
+// CheckIssuerURL rejects an issuer's URL that does not use TLS, unless it is on this machine, because its keys could be
+// forged in transit.
 func CheckIssuerURL(text string) error {
 	u, err := url.Parse(text)
 	if err != nil || u.Host == "" || u.User != nil {

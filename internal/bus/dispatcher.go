@@ -18,7 +18,8 @@ type Dispatcher struct {
 	commits  *ShutdownQueue
 }
 
-// NewDispatcher returns a Dispatcher, which starts to deliver when Run is called. It reports backlogs to outages.
+// NewDispatcher returns a Dispatcher, which delivers heartbeats and assignments only once Run is called. It reports
+// backlogs to outages.
 func (c *Core) NewDispatcher(r Receiver, outages *Outages) *Dispatcher {
 	warnings := &rate.Sometimes{Interval: time.Minute}
 	return &Dispatcher{core: c, receiver: r, commits: c.NewShutdownQueue(r), lanes: NewLanes(LaneOptions{

@@ -164,8 +164,8 @@ func (f *demoFlags) drive(ctx context.Context, s *streams, servers ...string) er
 	return err
 }
 
-// caller returns the function that sends the demo's requests, with a command's retries and failover. All simulated
-// workers share it.
+// caller returns the function that sends the demo's requests. It tries each replica once, and all simulated workers
+// share which one responded last.
 func (f *demoFlags) caller(s *streams, servers []string) demo.Caller {
 	var current atomic.Int64
 	return func(ctx context.Context, method, path string, body any) ([]byte, error) {

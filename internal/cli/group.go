@@ -14,7 +14,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model/spelling"
 )
 
-// acceptGroupFlag lets --group replace a command's first argument. If the service then finds nothing, the command
+// acceptGroupFlag lets --group replace a command's first argument. If the service finds nothing, the command
 // checks whether the group was mistyped.
 func (f *clientFlags) acceptGroupFlag(cmd *cobra.Command) {
 	var group string

@@ -25,7 +25,8 @@ func (s *streams) printf(format string, args ...any) {
 	_, _ = fmt.Fprintf(s.out, format, args...) // a closed pipe is no failure of the command
 }
 
-// forReader prepares a text for standard output. On a terminal, it restores the line breaks in quoted error messages.
+// forReader prepares a text for standard output. On a terminal, it unquotes each multi-line error message, and joins
+// its lines with spaces.
 func (s *streams) forReader(prose string) string {
 	if s.terminal() == nil {
 		return prose

@@ -249,7 +249,7 @@ func troubleFirst(rows table) table {
 // quotedText matches what printable has quoted.
 var quotedText = regexp.MustCompile(`"(?:[^"\\]|\\.)*"`)
 
-// joinLines unquotes each text in a line that was quoted only because of line breaks or tabs.
+// joinLines unquotes each text in a line that was quoted because of its line breaks, and joins its lines with spaces.
 func joinLines(line string) string {
 	return quotedText.ReplaceAllStringFunc(line, func(quoted string) string {
 		text, err := strconv.Unquote(quoted)

@@ -34,13 +34,14 @@ func (f *formerFlags) register(cmd *cobra.Command) {
 }
 
 func (f *formerFlags) run(ctx context.Context, client *clientFlags, args []string, replaces bool) error {
-	path := formersPath(args[0])
+	path := formerValuesPath(args[0])
 	body := rest.UndoRequest{
 		Pattern: strings.Join(args[1:], ""), Cause: new(strings.ToLower(strings.TrimSpace(f.cause))),
 		WithinSeconds: new(f.within.Seconds()),
 	}
 	if f.earlier {
-		if _, err := fetchFormers(ctx, client, args[0], body, true); err != nil { // an older service would ignore it
+		// Ask first, because an older service would ignore --earlier.
+		if _, err := fetchFormerValues(ctx, client, args[0], body, true); err != nil {
 			return err
 		}
 		body.Earlier = new(true)
@@ -52,7 +53,7 @@ func (f *formerFlags) run(ctx context.Context, client *clientFlags, args []strin
 		return usageError("for former values, give one of --history, --undo and --accept, and neither --set nor --clear")
 	case f.history:
 		client.warnOfUnknownGroups(ctx, args[0])
-		return listFormers(ctx, client, args[0], body)
+		return listFormerValues(ctx, client, args[0], body)
 	case body.Pattern == "":
 		return usageError("--undo needs a name, a range such as 'tenant-{..}', or '{..}' for the whole group")
 	}
@@ -68,7 +69,7 @@ func (f *formerFlags) run(ctx context.Context, client *clientFlags, args []strin
 	return client.printJSON(got)
 }
 
-func formersPath(group string) string { return workloadPath(group) + "/former-checkpoints" }
+func formerValuesPath(group string) string { return workloadPath(group) + "/former-checkpoints" }
 
 func acceptRewinds(ctx context.Context, client *clientFlags, path, pattern string) error {
 	call := request{method: http.MethodPost, path: path + "/accept", body: rest.AcceptRequest{Pattern: pattern}}
@@ -80,7 +81,7 @@ func acceptRewinds(ctx context.Context, client *clientFlags, path, pattern strin
 	return client.printJSON(got)
 }
 
-func fetchFormers(
+func fetchFormerValues(
 	ctx context.Context, client *clientFlags, group string, which rest.UndoRequest, earlier bool,
 ) ([]decoded[rest.FormerCheckpoint], error) {
 	query := url.Values{"pattern": {cmp.Or(which.Pattern, "{..}")}}
@@ -91,19 +92,19 @@ func fetchFormers(
 	if earlier {
 		query.Set("earlier", "true")
 	}
-	all, err := getAll[rest.FormerCheckpoint](ctx, client, formersPath(group), query)
+	all, err := getAll[rest.FormerCheckpoint](ctx, client, formerValuesPath(group), query)
 	if earlier && len(all) > 0 && all[0].value.Earlier == nil {
 		return nil, usageError("this service is too old to keep earlier values")
 	}
 	return all, err
 }
 
-func listFormers(ctx context.Context, client *clientFlags, group string, which rest.UndoRequest) error {
-	all, err := fetchFormers(ctx, client, group, which, false)
+func listFormerValues(ctx context.Context, client *clientFlags, group string, which rest.UndoRequest) error {
+	all, err := fetchFormerValues(ctx, client, group, which, false)
 	if err != nil {
 		return err
 	}
-	switch earlier, err := fetchFormers(ctx, client, group, which, true); {
+	switch earlier, err := fetchFormerValues(ctx, client, group, which, true); {
 	case which.Earlier != nil && err != nil:
 		return err
 	case which.Earlier != nil:

@@ -156,10 +156,10 @@ func (in *groupImport) send(ctx context.Context, dryRun bool) (total rest.Import
 	if err != nil {
 		return total, err
 	}
-	return total, in.sendFormers(ctx, dryRun)
+	return total, in.sendFormerValues(ctx, dryRun)
 }
 
-func (in *groupImport) sendFormers(ctx context.Context, dryRun bool) error {
+func (in *groupImport) sendFormerValues(ctx context.Context, dryRun bool) error {
 	if in.file.FormerCheckpoints == nil {
 		return nil
 	}

@@ -57,8 +57,8 @@ type Replica struct {
 	// active is true from the start of this replica's term as leader until it learns of a newer term.
 	active atomic.Bool
 	term   atomic.Pointer[context.Context]
-	// leaseLapsedAt is when an active replica failed to renew its leadership in time. It is nil while it leads.
-	leaseLapsedAt atomic.Pointer[time.Time]
+	// stoppedLeadingAt is when an active replica stopped leading, for any reason. It is nil while it leads.
+	stoppedLeadingAt atomic.Pointer[time.Time]
 	// contactAt is when the leader last accepted a status report. It is nil if the last report failed.
 	contactAt atomic.Pointer[time.Time]
 	// replicaURL caches the result of Options.URL. Only runStatusReports uses it.
@@ -143,7 +143,7 @@ func (r *Replica) AsOf() time.Time {
 	if !r.Active() || r.opts.Elector.IsLeader() {
 		return time.Time{}
 	}
-	return *cmp.Or(r.leaseLapsedAt.Load(), new(time.Now()))
+	return *cmp.Or(r.stoppedLeadingAt.Load(), new(time.Now()))
 }
 
 // Run tracks the leader until ctx ends. It calls lead whenever this replica becomes the leader, and the returned stop
@@ -185,9 +185,9 @@ func (r *Replica) trackUntil(ctx context.Context, done func() bool) {
 		started := r.opts.Coordinator.Started()
 		address := r.opts.Elector.Address()
 		if !r.opts.Elector.IsLeader() {
-			r.leaseLapsedAt.CompareAndSwap(nil, new(time.Now()))
+			r.stoppedLeadingAt.CompareAndSwap(nil, new(time.Now()))
 		} else {
-			r.leaseLapsedAt.Store(nil)
+			r.stoppedLeadingAt.Store(nil)
 			if !r.Active() {
 				address = ports.Address{} // elected, but not serving yet
 			}

@@ -61,7 +61,7 @@ func TestServeStatusWorksBelowABasePath(t *testing.T) {
 	alone(t, func(t *testing.T, r *rig, _ *atomic.Int64) {
 		in := httptest.NewRequestWithContext(t.Context(), http.MethodPost, statusPath, http.NoBody)
 		in.Header.Set(headerCaller, caller{address: "replica"}.String())
-		in = r.requestFor(in, r.leader.Load(), []byte(`{"identity":"b","run":"2"}`), true)
+		in = r.addressTo(in, r.leader.Load(), []byte(`{"identity":"b","run":"2"}`), true)
 		in.URL.Path = "/base" + statusPath // as the server adds it
 		r.ServeHTTP(httptest.NewRecorder(), in)
 		assert.Contains(t, names(r.Views()), "b")

@@ -144,7 +144,7 @@ func (s *forwarder) awaitLeader(ctx context.Context, until time.Time) (*leader, 
 	}
 }
 
-// send makes one attempt to forward a request to l. The attempt is cancelled if l stops being the leader.
+// send makes one attempt to forward a request to l. The attempt is cancelled shortly after another leader replaces l.
 func (s *forwarder) send(r *http.Request, l *leader, kept []byte, whole bool) (*http.Response, error) {
 	ctx, cancel := context.WithCancelCause(r.Context())
 	unwatch := context.AfterFunc(l.replaced, func() { cancel(errNoLeader) })
@@ -153,7 +153,7 @@ func (s *forwarder) send(r *http.Request, l *leader, kept []byte, whole bool) (*
 		ending := context.AfterFunc(s.stopping, func() { cancel(errStopping) })
 		unwatch = func() bool { ending(); return replaced() }
 	}
-	resp, err := s.transport.RoundTrip(s.requestFor(r.WithContext(ctx), l, kept, whole))
+	resp, err := s.transport.RoundTrip(s.addressTo(r.WithContext(ctx), l, kept, whole))
 	if err != nil {
 		if errors.Is(context.Cause(ctx), errStopping) {
 			err = errStopping
@@ -169,8 +169,8 @@ func (s *forwarder) send(r *http.Request, l *leader, kept []byte, whole bool) (*
 	return resp, nil
 }
 
-// requestFor returns a copy of the request that is addressed and signed for the leader l.
-func (s *forwarder) requestFor(r *http.Request, l *leader, kept []byte, whole bool) *http.Request {
+// addressTo addresses and signs r for the leader l, and sets its body. It modifies r and returns it.
+func (s *forwarder) addressTo(r *http.Request, l *leader, kept []byte, whole bool) *http.Request {
 	r.URL.Scheme, r.URL.Host, _ = strings.Cut(l.URL, "://")
 	if s.stopping.Err() != nil { // this replica's exit must not look like the caller's crash
 		delete(r.Header, headerKeepAlive)

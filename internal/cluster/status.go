@@ -60,7 +60,7 @@ func (r *Replica) post(ctx context.Context, l *leader, path string, report any) 
 		Method: http.MethodPost, URL: &url.URL{Path: path},
 		Header: http.Header{headerCaller: {caller{address: replicaCaller}.String()}},
 	}
-	return r.transport.RoundTrip(r.requestFor(out.WithContext(ctx), l, text, true))
+	return r.transport.RoundTrip(r.addressTo(out.WithContext(ctx), l, text, true))
 }
 
 // readReport decodes another replica's report. If that fails, it responds with 400, and returns false.

@@ -33,7 +33,7 @@ func TestCoordinator_AnswersReadsAtOnceWhileTheStoreRefusesWrites(t *testing.T) 
 
 		var file bytes.Buffer
 		request := httptest.NewRequestWithContext(t.Context(), http.MethodGet, "/v1/backup", nil)
-		require.NoError(t, c.Backup(author.Mark(request, model.ViaAPI, "store.backup").Context(), &file))
+		require.NoError(t, c.Backup(author.WithAuthor(request, model.ViaAPI, "store.backup").Context(), &file))
 		backup, err := ledger.ReadBackup(&file)
 		require.NoError(t, err)
 		assert.NotZero(t, backup.Len())

@@ -17,7 +17,7 @@ const maxImported = 1000
 type Import struct {
 	Group         string
 	Subscriptions []state.ExportedSubscription
-	Formers       []state.FormerCheckpoint
+	FormerValues  []state.FormerCheckpoint
 	HighestToken  uint64
 	DryRun        bool
 }
@@ -59,14 +59,14 @@ func (c *Coordinator) Import(ctx context.Context, in Import) (ImportResult, erro
 			},
 		)
 	}
-	for rest := in.Formers; err == nil && len(rest) > 0; {
+	for rest := in.FormerValues; err == nil && len(rest) > 0; {
 		left := rest
 		rest, err = commit(
 			ctx,
 			c,
 			state.Name(in.Group, "members"),
 			func(d *state.Draft) ([]state.FormerCheckpoint, error) {
-				return c.rules.Placement().ImportFormers(d, in.Group, left)
+				return c.rules.Placement().ImportFormerCheckpoints(d, in.Group, left)
 			},
 		)
 	}
@@ -80,7 +80,10 @@ func (c *Coordinator) checkImport(in *Import) error {
 		}
 		return nil
 	}
-	err := cmp.Or(tooMany("/subscriptions", len(in.Subscriptions)), tooMany("/former_checkpoints", len(in.Formers)))
+	err := cmp.Or(
+		tooMany("/subscriptions", len(in.Subscriptions)),
+		tooMany("/former_checkpoints", len(in.FormerValues)),
+	)
 	if err != nil {
 		return err
 	}
@@ -88,8 +91,8 @@ func (c *Coordinator) checkImport(in *Import) error {
 	for i := range in.Subscriptions {
 		c.checkExported(&wrong, "/subscriptions/"+strconv.Itoa(i), &in.Subscriptions[i])
 	}
-	for i := range in.Formers {
-		f := &in.Formers[i]
+	for i := range in.FormerValues {
+		f := &in.FormerValues[i]
 		at := "/former_checkpoints/" + strconv.Itoa(i)
 		c.checkExported(&wrong, at,
 			&state.ExportedSubscription{

@@ -24,13 +24,13 @@ type supersedable[R any] interface {
 	supersedes(earlier R) bool
 }
 
-// coalescer merges a worker's repeated requests, so that at most one command for each key is queued.
+// coalescer merges a worker's repeated requests, so that at most one change for each key waits to be applied.
 type coalescer[R supersedable[R], T any] struct {
 	mu      sync.Mutex
 	waiting map[repeatKey]*sharedCommand[R, T]
 }
 
-// sharedCommand is the one queued command for several merged requests. It runs at the position of the first request,
+// sharedCommand is the one change for several merged requests. It runs at the position of the first request,
 // and all of them get its result.
 type sharedCommand[R, T any] struct {
 	content R
@@ -87,7 +87,7 @@ func (n *coalescer[R, T]) take(key repeatKey, shared *sharedCommand[R, T]) func(
 	return change
 }
 
-// stopMerging makes the next request with a key queue a command of its own.
+// stopMerging makes the next request with a key apply a change of its own.
 func (n *coalescer[R, T]) stopMerging(key repeatKey) {
 	n.mu.Lock()
 	defer n.mu.Unlock()

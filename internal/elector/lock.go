@@ -77,7 +77,7 @@ type Options struct {
 	Logger  *slog.Logger
 }
 
-// DefaultAbstain is the default of Options.Abstain. The API documents it for a handoff.
+// DefaultAbstain is the value that the stores use for Options.Abstain. The API documents it for a handoff.
 const DefaultAbstain = 5 * time.Second
 
 // WithTimeout returns a context for a request to the store, with a timeout.

@@ -15,10 +15,10 @@
 //	event                                          method              the streak
 //	---------------------------------------------  ------------------  -----------------------------------------
 //	the handler fails, or does not start in time   RecordFailure, Add  grows; the next try waits
-//	the owner crashes                              Add, AssignBlame    grows; the longest ones are suspects
+//	the owner crashes                              Add, AssignBlame    grows; those with most crashes are suspects
 //	a lone suspect has crashed three times         IsPoison            rests, if another run has lasted
 //	a process that seemed to have crashed is back  WithdrawCrash       loses that crash
-//	a run lasts for the Proof, or a step succeeds  ApplyHeartbeat      ends
+//	a run lasts long enough, or a step succeeds    ApplyHeartbeat      ends
 //	another streak of the same onset has ended     RetrySoon           retries soon
 //	a lone suspect has proved healthy              ClearBlame          stays, and the other suspects are cleared
 //	an operator resumes the subscription           Reset               ends, and its bad runs are forgotten

@@ -140,14 +140,14 @@ func TestHistory_NoEventChangesAnEarlierCopy(t *testing.T) {
 		return *h
 	}
 	for name, event := range map[string]func(*History){
-		"Add":       func(h *History) { h.Add(crashed("", 3)) },
-		"Accuse":    func(h *History) { h.AssignBlame(2, 1) },
-		"Acquit":    (*History).ClearBlame,
-		"Rest":      func(h *History) { h.Quarantine() },
-		"Pardon":    func(h *History) { h.WithdrawCrash(1) },
-		"Judge":     func(h *History) { h.Judge(rollout, Evidence{}) },
-		"DropMarks": func(h *History) { h.DropVersionFailures(Rollout{Number: 1, OutageAt: at(3)}) },
-		"Reset":     (*History).Reset,
+		"Add":                 func(h *History) { h.Add(crashed("", 3)) },
+		"Accuse":              func(h *History) { h.AssignBlame(2, 1) },
+		"Acquit":              (*History).ClearBlame,
+		"Rest":                func(h *History) { h.Quarantine() },
+		"Pardon":              func(h *History) { h.WithdrawCrash(1) },
+		"Judge":               func(h *History) { h.Judge(rollout, Evidence{}) },
+		"DropVersionFailures": func(h *History) { h.DropVersionFailures(Rollout{Number: 1, OutageAt: at(3)}) },
+		"Reset":               (*History).Reset,
 	} {
 		before := build()
 		after := before

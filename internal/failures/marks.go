@@ -94,10 +94,11 @@ func (s Status) RetryNewVersionAt(versionFailing bool, undoneAt time.Time) time.
 }
 
 // ProbeWait returns how much longer a subscription postpones its retry of the new version, to await the result of the
-// rollout's probe: the one subscription that retries first. probedAt is when the last probe recovered.
+// rollout's probe: the one subscription that retries first. probedAt is when the last probe's failures stopped
+// counting.
 func (m *VersionFailures) ProbeWait(probe *VersionFailures, probedAt time.Time) time.Duration {
 	switch {
-	// A probe has succeeded since this subscription's last failure, so the version may be repaired.
+	// A probe was cleared since this subscription's last failure, so the version may be repaired.
 	case !m.Last().After(probedAt):
 		return 0
 	// The probe still fails on the new version, so the others need not try it.

@@ -63,8 +63,9 @@ const (
 type Neighbour struct {
 	*History
 
-	// Served is how long its present run on Owner has served, or 0.
-	Owner  model.Process
+	// Owner is the process that runs the neighbour.
+	Owner model.Process
+	// Served is how long the neighbour has been running on Owner, or 0 if it is not running.
 	Served time.Duration
 }
 

@@ -10,12 +10,12 @@ const (
 	MinHealthyRun = 10 * time.Second
 	// A run that lasted longer than longRun was no part of a crash loop.
 	longRun = 5 * time.Minute
-	// LoopWindow is how long a failed run remains relevant. Older ones no longer lengthen the time that a run needs to
-	// prove healthy.
+	// LoopWindow is how long a failed or crashed run remains relevant. Older ones no longer lengthen the time that a
+	// run needs to prove healthy.
 	LoopWindow = 10 * time.Minute
-	// longestTrial limits the time that a crash suspect may need to prove healthy if it is to be tested separately.
-	// Half of the suspects may be stopped while the other half is tested, so a longer test would cost more downtime
-	// than the crashes do.
+	// longestTrial decides which subscriptions are tested in isolation after a crash: only those whose
+	// TimeToProveHealthy is at most this long. Half of the suspects may be stopped while the other half is tested, so a
+	// longer test would cost more downtime than the crashes do.
 	longestTrial = time.Minute
 )
 

@@ -12,8 +12,9 @@ const (
 	// workedAfter is how long a run must last to count as a success of its version, however it ends. It applies only if
 	// no old worker is left to compare with.
 	workedAfter = 2 * time.Minute
-	// confirmations is how many failures must each follow a successful step in the group before they count against a
-	// version. One is too few, because at the start and the end of an outage some steps succeed while others fail.
+	// confirmations is how many failures must each follow a successful step in the group before a version can be
+	// declared failing. One is too few, because at the start and the end of an outage some steps succeed while others
+	// fail.
 	confirmations = 2
 )
 

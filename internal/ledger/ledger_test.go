@@ -278,7 +278,7 @@ func TestDo_TurnLeavesRoomForConclusionsBetweenLargeCommands(t *testing.T) {
 	})
 }
 
-func (m *memory) Verify(context.Context) error {
+func (m *memory) VerifyHead(context.Context) error {
 	if m.restored.Load() {
 		return ErrDeposed
 	}

@@ -96,11 +96,11 @@ func (q *queue) delay() (longest time.Duration) {
 	return longest
 }
 
-// turnsPerEntry is the number of rounds that a lane is skipped after one of its commands has filled a whole entry.
+// turnsPerEntry is the number of rounds that a lane is skipped after one of its commands has made an entry full.
 const turnsPerEntry = 32
 
-// chargeEntry makes a lane skip its next rounds after it has filled a whole entry. Otherwise each heartbeat in another
-// lane would wait for a whole entry of checkpoints.
+// chargeEntry makes a lane skip its next rounds after one of its commands has made an entry full. Otherwise each
+// heartbeat in another lane would wait for a whole entry of checkpoints.
 func (q *queue) chargeEntry(lane string) {
 	q.mu.Lock()
 	defer q.mu.Unlock()

@@ -71,8 +71,8 @@ type RateLimited interface {
 
 // Verifier is a Store that can check whether it was restored from a backup while the leader runs.
 type Verifier interface {
-	// Verify returns ErrDeposed if the newest entry is not this writer's. It writes nothing.
-	Verify(ctx context.Context) error
+	// VerifyHead returns ErrDeposed if the newest entry is not this writer's. It writes nothing.
+	VerifyHead(ctx context.Context) error
 }
 
 // Inspector is a Store that can report dangerous settings of its server, and how full the server is.

@@ -206,7 +206,7 @@ type EventData struct {
 	Identity         string `json:"identity,omitempty"`
 	PreviousIdentity string `json:"previous_identity,omitempty"`
 
-	// LostSince, LastKept and LastLost are set in store.rolled_back. The journal entries after LastKept are lost.
+	// LostSince, LastKept and LastLost are set in store.rolled_back. The ledger entries after LastKept are lost.
 	LostSince *time.Time `json:"lost_since,omitempty"`
 	LastKept  uint64     `json:"last_kept,omitempty"`
 	LastLost  uint64     `json:"last_lost,omitempty"`

@@ -91,7 +91,8 @@ type Heartbeat struct {
 	// Prepared lists the subscriptions that the worker has preloaded, and that wait for their fencing token. It is nil
 	// if the worker does not support preloading.
 	Prepared []string
-	// Unproved lists the running subscriptions that have not completed their first step yet.
+	// Unproved lists the running subscriptions whose first step on this worker was due at the start, or follows errors,
+	// and has not succeeded yet.
 	Unproved []string
 	// CrashCause says why the previous incarnation has ended, if the worker knows.
 	CrashCause string

@@ -29,8 +29,8 @@ type Remedy struct {
 	Kind   RemedyKind
 	Reason string
 	Length time.Duration
-	// InBulk is true if the subscriptions were selected by a filter instead of by name. A pause then does not shorten
-	// an existing pause, and a resume only ends pauses.
+	// InBulk is true if the operator has not named the subscriptions, as when acting on a whole group. A pause then
+	// does not shorten an existing pause, and a resume only ends pauses.
 	InBulk bool
 }
 

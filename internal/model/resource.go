@@ -94,8 +94,7 @@ func (e *QuotaError) Unwrap() error { return ErrLimit }
 
 // MemoryUse compares what the process needs with its limit.
 type MemoryUse struct {
-	// Fill is the fraction of the usable memory that is in use. Above 1 the memory is low, and at 2 the reserve is used
-	// up too.
+	// Fill is above 1 if the memory is low, and reaches 2 when the reserve is used up too. It can be negative.
 	Fill float64
 	// Limit is in bytes, or 0 for none.
 	Limit int64

@@ -49,7 +49,7 @@ const DirectiveDrain DirectiveType = "drain"
 // DirectiveState is the lifecycle state of a directive.
 type DirectiveState string
 
-// How directives end.
+// The final states of a directive, which is an operator's request to a worker, such as to drain.
 const (
 	// DirectiveWithdrawn means that an operator withdrew the request.
 	DirectiveWithdrawn DirectiveState = "withdrawn"

@@ -89,9 +89,9 @@ type ServeList struct {
 	Stops  []Stop
 	// Prepare has the subscriptions that the worker is to load while their owners still serve them. They have no token.
 	Prepare []Grant
-	// Revision is the number of the journal entry at which the list was computed.
+	// Revision is the number of the ledger entry at which the list was computed.
 	Revision uint64
-	// Changed is the number of the newest journal entry that granted or revoked one of the worker's subscriptions. It
+	// Changed is the number of the newest ledger entry that granted or revoked one of the worker's subscriptions. It
 	// reveals a grant that was revoked before the worker saw it: Grants looks unchanged, but the worker must still
 	// acknowledge this revision.
 	Changed        uint64
@@ -125,7 +125,7 @@ const VersionLabel = "version"
 // AddressLabel is the label that tells routers where a worker takes requests.
 const AddressLabel = "address"
 
-// These constants limit patterns, refusals and durations. The size limits ensure that a record fits into one journal
+// These constants limit patterns, refusals and durations. The size limits ensure that a record fits into one ledger
 // entry.
 const (
 	maxPatterns, maxPatternBytes = 1000, 32 << 10

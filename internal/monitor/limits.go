@@ -21,7 +21,7 @@ const (
 const maxLimited = 1000
 
 // Limited identifies a group's resource that has reached a limit. Refused is true if a request was rejected, and false
-// if old records were deleted.
+// if something was dropped to make room.
 type Limited struct {
 	model.UsageKey
 
@@ -70,7 +70,8 @@ func (m *Monitor) RecordQuotaError(err error) {
 	}
 }
 
-// RecordTrim counts and logs that some of a group's old records were deleted to make room.
+// RecordTrim counts and logs that a group has lost something to stay within a limit, such as old records or metric
+// series.
 func (m *Monitor) RecordTrim(a model.UsageKey) {
 	if m.limits.add(m.opts.Now(), Limited{UsageKey: a}, logTrimEvery) {
 		m.opts.Logger.Info("group trimmed at a limit", "group", a.Group, "resource", a.Resource)

@@ -10,8 +10,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// recordWork stores the lags that a heartbeat reports for its subscriptions, and queues the end of the stalls that have
-// made progress.
+// recordWork stores the lags that a heartbeat reports for its subscriptions, and queues the end of the stalls that
+// these reports no longer show.
 func (m *Monitor) recordWork(v *state.State, now time.Time, hb *model.Heartbeat) {
 	within := v.Workloads.Of(hb.Group).ReportWithin
 	work := workOf(v, hb, within > 0)

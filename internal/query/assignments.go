@@ -63,7 +63,8 @@ func (rd *Reader) Plans(group string) []state.Plan {
 	return plans
 }
 
-// IgnoresAssignments reports whether a peer ignores assignments, because it is a placed worker.
+// IgnoresAssignments reports whether a peer ignores assignments, because it is a placed worker in a group where the
+// service places work.
 func (rd *Reader) IgnoresAssignments(k model.PeerKey) bool {
 	return takeover.IgnoresAssignments(rd.view(), k)
 }

@@ -21,7 +21,7 @@ type Board struct {
 	// Watched is true if the group's workers choose their own work.
 	Watched bool
 	// Failing names up to 20 placed subscriptions that make the current rollout fail. FailedRuns has the newest failed
-	// run of the first few.
+	// or crashed run of the first few.
 	Failing    []string
 	FailedRuns []Run
 	Rollouts   []RolloutRecord

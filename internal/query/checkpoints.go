@@ -27,8 +27,8 @@ func (rd *Reader) Checkpoint(k model.SubscriptionKey) (*state.Checkpoint, error)
 	return nil, model.NotFound("checkpoint", k.Group+"/"+k.Subscription)
 }
 
-// Formers returns one page of a group's previous checkpoint values.
-func (rd *Reader) Formers(
+// FormerCheckpoints returns one page of a group's previous checkpoint values.
+func (rd *Reader) FormerCheckpoints(
 	group string, f model.FormerFilter, p model.Page,
 ) (model.List[*state.FormerCheckpoint], error) {
 	v := rd.view()
@@ -43,9 +43,9 @@ func (rd *Reader) Formers(
 	return list.page(p)
 }
 
-// FormersToUndo returns the previous checkpoint value to restore for each subscription that matches a filter. It fails
-// if the values have different causes.
-func (rd *Reader) FormersToUndo(group string, f model.FormerFilter) (chosen []*state.FormerCheckpoint, _ error) {
+// CheckpointsToUndo returns the previous checkpoint value to restore for each subscription that matches a filter. It
+// fails if the values have different causes.
+func (rd *Reader) CheckpointsToUndo(group string, f model.FormerFilter) (chosen []*state.FormerCheckpoint, _ error) {
 	v := rd.view()
 	matches, err := formerMatcher(v, rd.now(), group, f)
 	if err != nil {
@@ -53,7 +53,7 @@ func (rd *Reader) FormersToUndo(group string, f model.FormerFilter) (chosen []*s
 	}
 	causes := map[model.FormerCause]bool{}
 	hasOne := map[string]bool{}
-	for former := range v.AllFormers(group) {
+	for former := range v.AllFormerCheckpoints(group) {
 		// Otherwise repeating the command would undo the undo.
 		repeats := former.Cause == model.LostByUndo && f.Cause == ""
 		if !matches(former) || repeats || former.Earlier && !f.Earlier {
@@ -88,8 +88,8 @@ func isFromEarlierRollout(f *state.FormerCheckpoint, last *state.Rollout) bool {
 	return f.Cause == model.LostByRollout && last != nil && f.Rollout != last.Number
 }
 
-func formersOf(v *state.State, x *state.Placement) (all []*state.FormerCheckpoint) {
-	for f := range v.AllFormers(x.Group, x.Subscription) {
+func formerCheckpointsOf(v *state.State, x *state.Placement) (all []*state.FormerCheckpoint) {
+	for f := range v.AllFormerCheckpoints(x.Group, x.Subscription) {
 		if !isFromEarlierRollout(f, v.Rollouts.LastForward(x.Group)) {
 			all = append(all, f)
 		}

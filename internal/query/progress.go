@@ -22,8 +22,8 @@ type Progress struct {
 	Segments state.Segments
 	// Versions has the first few version labels of the workers that may still be working.
 	Versions []string
-	// Rollout is the current rollout, or one that has just ended, or nil. A rollout that has been on hold for an hour
-	// is left out. Its open gaps are filled in only in a Board.
+	// Rollout is the current rollout, or one that has just ended, or nil. A rollout of watched workers that has been on
+	// hold for an hour is left out. Its open gaps are filled in only in a Board.
 	Rollout *RolloutRecord
 	// MovedAt is when the subscription counts of the current rollout last changed.
 	MovedAt time.Time

@@ -28,8 +28,8 @@ func decodedEntry(at Position, e *state.Event) JournalEntry {
 	return JournalEntry{Position: at, Raw: e.JSON, Event: e.Decode()}
 }
 
-// undecodedEntry is like entry, but sets only the fields that filters need. That avoids parsing JSON, which every
-// open stream would repeat.
+// undecodedEntry is like decodedEntry, but sets only the fields that filters need. That avoids parsing JSON, which
+// every open stream would repeat.
 func undecodedEntry(at Position, e *state.Event) JournalEntry {
 	return JournalEntry{Position: at, Raw: e.JSON, Event: model.Event{
 		Type: e.Type, Data: model.EventData{Group: e.Group, InstanceID: e.InstanceID},

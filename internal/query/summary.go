@@ -34,7 +34,7 @@ type GroupSummary struct {
 	UsesClaims bool
 	// HadClaims is true if the store has a claim or an assignment of the group.
 	HadClaims bool
-	// Replaced counts the stale peers whose subscriptions have all been taken over.
+	// Replaced counts the stale peers whose subscriptions have all been taken over or dismissed.
 	Replaced int
 	// WorkerPrefix is the prefix that the ids of all of the group's workers share.
 	WorkerPrefix string
@@ -63,7 +63,7 @@ type GroupSummary struct {
 	// InCrashLoops counts the subscriptions whose watched workers keep crashing. It is 1 if workers keep crashing
 	// without having a subscription in common.
 	InCrashLoops int
-	// BadRuns and Steps count the failed runs and the steps that this replica has recorded.
+	// BadRuns and Steps count the failed or crashed runs and the steps that this replica has recorded.
 	BadRuns monitor.BadRuns
 	Steps   model.StepCounts
 }

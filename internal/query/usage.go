@@ -18,8 +18,8 @@ type Usage struct {
 	RefusedAt time.Time
 }
 
-// Usages returns, for each resource, up to limit of the team's largest groups, and all of its groups that have hit a
-// limit.
+// Usages returns, for each resource, up to limit of the team's largest groups, and all of its groups that have had a
+// request rejected at that limit.
 func (rd *Reader) Usages(team model.Team, limit int) (usages []Usage) {
 	v := rd.view()
 	limited := rd.monitor.LimitCounts()

@@ -150,7 +150,8 @@ func (r *RolloutReport) hasReplacedAll(v *state.State, group string) bool {
 	return r.OldWorkers == 0
 }
 
-// isSettled reports whether every subscription either works on the judged version, or need not.
+// isSettled reports whether every subscription either works and has no failures on the judged version, or need not
+// work.
 func isSettled(v *state.State, group string, judged *VersionReport, now time.Time) bool {
 	newest := cmp.Or(v.Rollouts.Newest(group), &state.Rollout{})
 	for _, x := range v.Placements.All(group) {

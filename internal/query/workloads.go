@@ -60,8 +60,8 @@ type Placement struct {
 	// Member is nil unless the subscription was added as a member.
 	Member *state.Member
 	// Checkpoint is nil if the subscription has none.
-	Checkpoint *state.Checkpoint
-	Formers    []*state.FormerCheckpoint
+	Checkpoint   *state.Checkpoint
+	FormerValues []*state.FormerCheckpoint
 	// Step is nil unless the handler is a step. Late is how far the step is behind its schedule, or 0.
 	Step *state.Step
 	Late time.Duration
@@ -89,7 +89,7 @@ func (rd *Reader) DescribeWorkload(v *state.State, group string) Workload {
 func (rd *Reader) DescribePlacement(v *state.State, x *state.Placement) Placement {
 	p := Placement{Placement: *x, Status: health.OfPlacement(v, rd.now(), x), Member: v.Members.Get(x.Name())}
 	p.Checkpoint = v.Checkpoints.Get(x.Name())
-	p.Formers = formersOf(v, x)
+	p.FormerValues = formerCheckpointsOf(v, x)
 	p.Placed = isPlaced(v, x)
 	p.Step = v.StepOf(x, rd.now())
 	p.Late = health.Lateness(v, rd.now(), x)

@@ -51,5 +51,5 @@ func TestRewound_IsRaisedOnlyForAnotherValueAndEndsAfterAnHour(t *testing.T) {
 	assert.Equal(t, 1, c.withAlarm(model.EventSubscriptionRewound))
 	c.wait(1)
 	assert.Zero(t, c.draft.CheckpointAlarms.Len())
-	assert.Equal(t, "9", c.draft.Formers.Oldest(model.DefaultGroup).Value)
+	assert.Equal(t, "9", c.draft.FormerValues.Oldest(model.DefaultGroup).Value)
 }

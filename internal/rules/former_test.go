@@ -40,9 +40,9 @@ func TestFormer_OutlastsARemovalWithoutAValueButNot30Days(t *testing.T) {
 	c.put("s", "")
 	c.drop("s")
 	c.at(c.now.Add(model.FormerKeptFor - time.Second))
-	assert.Equal(t, "7", c.draft.Formers.Oldest(model.DefaultGroup).Value)
+	assert.Equal(t, "7", c.draft.FormerValues.Oldest(model.DefaultGroup).Value)
 	c.wait(time.Second)
-	assert.Zero(t, c.draft.Formers.Len())
+	assert.Zero(t, c.draft.FormerValues.Len())
 }
 
 func TestFormer_KeepRemovedDoesNotReturnAValueThatAnOperatorHasOverruled(t *testing.T) {
@@ -62,11 +62,11 @@ func TestFormer_MakesRoomInAFullAccount(t *testing.T) {
 	c := removedAt7(t, 0)
 	c.rules.Quotas = model.Quotas{{Group: model.DefaultGroup, Resource: model.ResourceMemory}: state.SubscriptionBytes}
 	assert.Equal(t, 1, c.put("t", "").Added)
-	assert.Zero(t, c.draft.Formers.Len())
+	assert.Zero(t, c.draft.FormerValues.Len())
 }
 
 func (c *crew) earlierValues() (values []string) {
-	for _, f := range c.draft.EarlierFormers.All() {
+	for _, f := range c.draft.EarlierFormerValues.All() {
 		values = append(values, f.Value)
 	}
 	return values

@@ -70,7 +70,7 @@ func (r *Rules) Reconcile(d *state.Draft) {
 		peers.ForgetRuns,
 		takeover.ForgetPlans,
 		forgetRollouts,
-		r.Placement().ForgetFormers,
+		r.Placement().ForgetFormerCheckpoints,
 		notify.EndSilences,
 		r.Notify().CatchUpWebhooks,
 		notify.ForgetWebhooks,

@@ -138,7 +138,7 @@ func TestTrim_BusyGroupsEraseOnlyTheirOwnHistory(t *testing.T) {
 			func(d *state.Draft, group string) { d.EndRun(&state.Run{Group: group, Token: d.Number}) },
 			func(d *state.Draft, most int) {
 				limit := quota.Limit{Resource: model.ResourceRuns, Most: most}
-				for cut := range quota.Trim(d, d.Runs.History(), limit) {
+				for cut := range quota.Trim(d, d.Runs.ByAge(), limit) {
 					d.ForgetRuns(cut)
 				}
 			},

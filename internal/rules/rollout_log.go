@@ -6,8 +6,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// A rollout's chart gets a sample every sampleEvery. To save writes, the samples are stored with the next ledger entry
-// that is written anyway, or else after storeAloneEvery.
+// A rollout's counts are checked every sampleEvery, and its chart gets a sample if they have changed. To save writes,
+// the samples are stored with the next ledger entry that is written anyway, or else after storeAloneEvery.
 const sampleEvery, storeAloneEvery = 250 * time.Millisecond, 5 * time.Second
 
 // logRollouts adds a chart sample to the log of each current rollout, and stores the logs that have changed.

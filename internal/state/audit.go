@@ -56,8 +56,8 @@ func (t *Audit) Newest() List[*AuditRecord] {
 	return List[*AuditRecord]{t.Len(), func(from string) iter.Seq2[string, *AuditRecord] { return t.From(from) }}
 }
 
-// History returns a view of the table by age and group, which is used to delete the oldest records.
-func (t *Audit) History() History {
+// ByAge returns a view of the table by age and group, which is used to delete the oldest records.
+func (t *Audit) ByAge() History {
 	return History{rows: &t.Rows, byGroup: t.byGroup, newestFirst: true}
 }
 

@@ -64,7 +64,8 @@ type sideEffects struct {
 	decoded []*model.Event
 	// recipients[i] has the ids of the webhooks that must receive emitted[i].
 	recipients [][]string
-	// topics[i] is the key of the alarm that emitted[i] begins or ends, or zero for any other event.
+	// alarmKeys[i] is the alarm of emitted[i] if that event is queued as an alarm message for a webhook with a format,
+	// and otherwise zero.
 	alarmKeys []AlarmKey
 	// orders[i] is the position of emitted[i] in the webhooks' queues. It is set only if the event has recipients.
 	orders []QueueOrder

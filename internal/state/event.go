@@ -95,7 +95,7 @@ type Events struct {
 
 func newEvents() Events {
 	t := Events{Table: newTable[EntryEvents]("event")}
-	// Webhook.disabled contains the webhook's URL, which may be a secret.
+	// The event webhook.disabled contains the webhook's URL, which may be a secret.
 	encryptIf(&t.Table, func(r *EntryEvents) bool {
 		return slices.ContainsFunc(r.Events, func(e Event) bool { return e.Type == model.EventWebhookDisabled })
 	})

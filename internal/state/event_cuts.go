@@ -26,8 +26,8 @@ func (t *JournalCuts) newest() uint64 {
 	return 0
 }
 
-// History returns a view of the table by age and group, which is used to delete the oldest events.
-func (e *Events) History() History { return History{rows: &e.Rows, byGroup: e.byGroup} }
+// ByAge returns a view of the table by age and group, which is used to delete the oldest events.
+func (e *Events) ByAge() History { return History{rows: &e.Rows, byGroup: e.byGroup} }
 
 // ForgetEvents deletes events from the journal.
 func (d *Draft) ForgetEvents(c Trim) {
@@ -51,13 +51,13 @@ func (d *Draft) ForgetEvents(c Trim) {
 func (s *State) TrimmedSince(entry uint64) bool { return entry <= s.JournalCuts.newest() }
 
 // HasEventsSince reports whether the journal still has all events of the given groups from a ledger entry on, so that a
-// stream can resume there. Without groups, it checks all groups.
+// stream can resume there. That entry must itself have had events. Without groups, it checks all groups.
 func (s *State) HasEventsSince(entry uint64, groups ...string) bool {
 	if !s.TrimmedSince(entry) { // older releases and restores delete events without recording that
 		return s.Events.Get(SortableUint(entry)) != nil
 	}
 	mayHaveLost := func(group string) bool {
-		oldest := s.Events.History().OldestOf(group)
+		oldest := s.Events.ByAge().OldestOf(group)
 		return oldest == "" || EventNumber(oldest) > entry
 	}
 	_, lostByRestore := s.Terms.GapOf(entry)

@@ -79,8 +79,8 @@ func (r *Delivery) alarmIndexKeys(keys *table.Keys) {
 	}
 }
 
-// WithAlarmKey yields the keys of a webhook's unsent events that will become alarm messages.
-func (t *UnsentEvents) WithAlarmKey(webhook string) iter.Seq[string] {
+// AboutAlarms yields the keys of a webhook's unsent events that will become alarm messages.
+func (t *UnsentEvents) AboutAlarms(webhook string) iter.Seq[string] {
 	return func(yield func(string) bool) {
 		for key := range t.KeysUnder(t.byAlarmKey, webhook) {
 			const eventKey = 2 // after the group and the alarm
@@ -91,15 +91,15 @@ func (t *UnsentEvents) WithAlarmKey(webhook string) iter.Seq[string] {
 	}
 }
 
-// HasAlarmKey reports whether a queued event will become an alarm message.
-func (t *UnsentEvents) HasAlarmKey(eventKey string) bool {
+// IsAboutAlarm reports whether a queued event will become an alarm message.
+func (t *UnsentEvents) IsAboutAlarm(eventKey string) bool {
 	number, at := parseEventKey(eventKey)
 	r := t.Get(number)
 	return r != nil && !r.AlarmKeys[at].IsZero()
 }
 
-// WithAlarmKey yields a webhook's pending deliveries of alarm messages.
-func (t *Deliveries) WithAlarmKey(webhook string) iter.Seq[*Delivery] {
+// AboutAlarms yields a webhook's pending deliveries of alarm messages.
+func (t *Deliveries) AboutAlarms(webhook string) iter.Seq[*Delivery] {
 	return func(yield func(*Delivery) bool) {
 		for key := range t.KeysUnder(t.byAlarmKey, webhook, DeliveryPending) {
 			if !yield(t.Get(LastPart(key))) {
@@ -116,13 +116,13 @@ func (t *Deliveries) MessageAbout(webhook string, alarmKey AlarmKey, status stri
 
 // AlarmsReportedOpen returns the alarms that were still open according to the last message that a webhook received
 // about them.
-func (t *Deliveries) AlarmsReportedOpen(webhook string) (topics []AlarmKey) {
+func (t *Deliveries) AlarmsReportedOpen(webhook string) (open []AlarmKey) {
 	for key := range t.KeysUnder(t.byAlarmKey, webhook, DeliveryDelivered) {
 		if r := t.Get(LastPart(key)); r.Told > 0 && t.MessageAbout(webhook, r.AlarmKey, DeliveryDelivered) == r {
-			topics = append(topics, r.AlarmKey)
+			open = append(open, r.AlarmKey)
 		}
 	}
-	return topics
+	return open
 }
 
 // OldestUnneeded returns a webhook's oldest finished delivery, or nil. It leaves out the last message about an open
@@ -138,8 +138,8 @@ func (t *Deliveries) OldestUnneeded(webhook string) *Delivery {
 	return t.Get(LastPart(oldest))
 }
 
-// HasUnsent reports whether an event about an alarm is queued for a webhook, including the events of the ledger entry
-// that is being built.
+// HasUnsent reports whether an event about an alarm is waiting for its first attempt to a webhook, including the events
+// of the ledger entry that is being built.
 func (d *Draft) HasUnsent(webhook string, alarmKey AlarmKey) bool {
 	for i, to := range d.recipients {
 		if d.alarmKeys[i] == alarmKey && slices.Contains(to, webhook) {
@@ -150,5 +150,5 @@ func (d *Draft) HasUnsent(webhook string, alarmKey AlarmKey) bool {
 	return found
 }
 
-// SetAlarmKey sets the alarm that the event being emitted belongs to. Only the Recipients callback may call it.
-func (d *Draft) SetAlarmKey(alarmKey AlarmKey) { d.alarmKeys[len(d.alarmKeys)-1] = alarmKey }
+// SetAlarmOfEvent sets the alarm that the event being emitted belongs to. Only the Recipients callback may call it.
+func (d *Draft) SetAlarmOfEvent(alarmKey AlarmKey) { d.alarmKeys[len(d.alarmKeys)-1] = alarmKey }

@@ -83,10 +83,10 @@ type WithheldEvent struct {
 	PendingWebhooks []string `json:"to,omitempty"`
 	// Known is true if the event begins a problem that the receivers may already know from another event.
 	Known bool `json:"known,omitempty"`
-	// End is true if the event ends an alarm or orphan. OnlyTopics is true if only chats and pagers may have been told
-	// of the beginning, so that only they need the end.
-	End        bool `json:"end,omitempty"`
-	OnlyTopics bool `json:"only_topics,omitempty"`
+	// End is true if the event ends an alarm or orphan. OnlyAlarmMessages is true if only chats and pagers may have
+	// been told of the beginning, so that only they need the end.
+	End               bool `json:"end,omitempty"`
+	OnlyAlarmMessages bool `json:"only_topics,omitempty"`
 
 	// Parsed is Event, decoded.
 	Parsed model.Event `json:"-"`

@@ -32,7 +32,7 @@ type Webhook struct {
 	// Template is the request body with placeholders, if Format is FormatTemplate.
 	Template string `json:"template,omitempty"`
 	// RemindEvery is the interval at which the message about an open alarm is repeated. Concurrency limits the
-	// simultaneous requests. 0 means that the setting is not used.
+	// simultaneous requests. With 0, there are no reminders, or the default limit applies.
 	RemindEvery time.Duration `json:"remind_every_ns,omitempty"`
 	Concurrency int           `json:"concurrency,omitempty"`
 	// Dropped counts the deliveries for which its queue had no room. DroppedAt is the time of the last.

@@ -85,8 +85,8 @@ func (d *Draft) PutPast(p *PastEpisode) {
 	put(d, &d.Past.Table, Name(SortableUint(d.Number), SortableUint(uint64(d.idsIssued))), p)
 }
 
-// History returns a view of the table by age and group, which is used to delete the oldest records.
-func (t *PastEpisodes) History() History { return History{rows: &t.Rows, byGroup: t.byGroup} }
+// ByAge returns a view of the table by age and group, which is used to delete the oldest records.
+func (t *PastEpisodes) ByAge() History { return History{rows: &t.Rows, byGroup: t.byGroup} }
 
 // ForgetPast removes an episode's record.
 func (d *Draft) ForgetPast(name string) { put(d, &d.Past.Table, name, nil) }

@@ -12,7 +12,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state/table"
 )
 
-// OrphanRef is an orphan together with its episode and its former owner.
+// OrphanRef is an orphan together with its former owner, and the departure of that owner (its Episode) that caused it.
 type OrphanRef struct {
 	Group, InstanceID string
 	Episode           *Episode

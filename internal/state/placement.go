@@ -114,7 +114,7 @@ type Waits struct {
 	AwaitsReturn bool `json:"returns,omitempty"`
 	// Waiting is true if the subscription needs a new owner, but no worker can take it now. The rules try again when a
 	// worker joins or has free capacity. If it is true, either Phase is PhaseFree, or the owner is draining or
-	// cordoned, or the subscription has FailureMarks.
+	// cordoned, or the subscription has VersionFailures.
 	Waiting bool `json:"waiting,omitempty"`
 	// Pause is set while an operator has paused the subscription. The owner must stop it, and no worker gets it.
 	Pause *Pause `json:"pause,omitempty"`

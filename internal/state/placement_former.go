@@ -30,8 +30,8 @@ type FormerCheckpoint struct {
 	// Rollout is the number of the rollout for which the value was saved. For other causes, it is a copy of
 	// Checkpoint.Rollout.
 	Rollout uint64 `json:"rollout,omitempty"`
-	// Earlier is true if a newer value with the same cause has superseded this one. Such a record is in
-	// State.EarlierFormers, and an undo restores it only on request.
+	// Earlier is true if a newer value with the same cause has superseded this one, or if a restore has set it aside as
+	// doubtful. Such a record is in State.EarlierFormerValues, and an undo restores it only on request.
 	Earlier bool `json:"earlier,omitempty"`
 	// Repeated is true if the value was replaced soon after another one, for the same cause.
 	Repeated bool `json:"repeated,omitempty"`
@@ -54,7 +54,7 @@ type FormerCheckpoints struct {
 	bytes                       table.Tally
 }
 
-func newFormers(family string) FormerCheckpoints {
+func newFormerCheckpoints(family string) FormerCheckpoints {
 	t := FormerCheckpoints{Table: newTable[FormerCheckpoint](extensionPrefix + family)}
 	t.byName = addIndex(&t.Table, func(_ *FormerCheckpoint, keys *table.Keys) { keys.Add() })
 	t.byAge = addIndex(&t.Table, func(f *FormerCheckpoint, keys *table.Keys) { keys.Add(timeKey(f.LostAt)) })
@@ -96,16 +96,16 @@ func (t *FormerCheckpoints) LostBy(at time.Time) iter.Seq[*FormerCheckpoint] {
 // newest value for each cause.
 func (s *State) FormerTable(earlier bool) *FormerCheckpoints {
 	if earlier {
-		return &s.EarlierFormers
+		return &s.EarlierFormerValues
 	}
-	return &s.Formers
+	return &s.FormerValues
 }
 
-// AllFormers yields the previous checkpoint values of a group, or of a group and a subscription. The superseded values
-// come first.
-func (s *State) AllFormers(below ...string) iter.Seq[*FormerCheckpoint] {
+// AllFormerCheckpoints yields the previous checkpoint values of a group, or of a group and a subscription. The
+// superseded values come first.
+func (s *State) AllFormerCheckpoints(below ...string) iter.Seq[*FormerCheckpoint] {
 	return func(yield func(*FormerCheckpoint) bool) {
-		for _, t := range []*FormerCheckpoints{&s.EarlierFormers, &s.Formers} {
+		for _, t := range []*FormerCheckpoints{&s.EarlierFormerValues, &s.FormerValues} {
 			for _, f := range t.All(below...) {
 				if !yield(f) {
 					return
@@ -117,13 +117,14 @@ func (s *State) AllFormers(below ...string) iter.Seq[*FormerCheckpoint] {
 
 // FormerBytes returns how much memory a group's previous checkpoint values use.
 func (s *State) FormerBytes(group string) int {
-	return s.Formers.Counter(s.Formers.bytes, group) + s.EarlierFormers.Counter(s.EarlierFormers.bytes, group)
+	return s.FormerValues.Counter(s.FormerValues.bytes, group) +
+		s.EarlierFormerValues.Counter(s.EarlierFormerValues.bytes, group)
 }
 
 // LeastNeededFormer returns the previous checkpoint value to delete first when a group exceeds its memory quota, or
 // nil.
 func (s *State) LeastNeededFormer(group string) *FormerCheckpoint {
-	return cmp.Or(s.EarlierFormers.Oldest(group), s.Formers.Oldest(group))
+	return cmp.Or(s.EarlierFormerValues.Oldest(group), s.FormerValues.Oldest(group))
 }
 
 // PutFormer writes a former value's record.

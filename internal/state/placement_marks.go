@@ -81,7 +81,7 @@ func (t *Placements) FirstWithVersionFailures(r *Rollout, severity failures.Seve
 }
 
 // Probe returns the one failed subscription that retries a rollout's new version on behalf of the others. It returns
-// nil once that subscription has recovered or is paused.
+// nil once that subscription is paused or deleted, or its failures on the version were cleared.
 func (s *State) Probe(r *Rollout) *Placement {
 	if x := s.Placements.Get(Name(r.Group, r.Probe)); x.hasActiveVersionFailures() {
 		return x

@@ -19,8 +19,8 @@ const (
 
 const passedOver = "over "
 
-// PassedOver returns the Reason for choosing a worker because a less loaded worker was ruled out by the given
-// objection.
+// PassedOver returns the Reason for choosing a worker because the given objection ruled out a less loaded worker, or
+// ranked it lower.
 func PassedOver(objection string) Reason { return Reason(passedOver + objection) }
 
 // Objection returns the objection from a Reason that PassedOver has built.

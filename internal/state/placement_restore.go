@@ -54,7 +54,8 @@ func ReadCheckpoints(records map[string][]byte) State {
 	s := New()
 	byFamily := s.tablesByFamily()
 	wanted := []*anyTable{
-		&s.Checkpoints.anyTable, &s.Formers.anyTable, &s.EarlierFormers.anyTable, &s.CheckpointAlarms.anyTable,
+		&s.Checkpoints.anyTable, &s.FormerValues.anyTable, &s.EarlierFormerValues.anyTable,
+		&s.CheckpointAlarms.anyTable,
 		&s.Terms.anyTable,
 	}
 	for stored, value := range records {

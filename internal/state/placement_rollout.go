@@ -32,7 +32,7 @@ type Rollout struct {
 	// OutageAt is when a retry last failed on an old version too, which indicates an outage rather than a bad version.
 	OutageAt time.Time `json:"outage_at,omitzero"`
 	// Probe is the one failed subscription that retries the new version on behalf of the others, or "". ProbedAt is
-	// when the previous probe recovered.
+	// when the previous probe's failures stopped counting.
 	Probe    string    `json:"scout,omitempty"`
 	ProbedAt time.Time `json:"scouted_at,omitzero"`
 	// FailingSince is when subscription.rollout_failing was emitted. It is zero while that alarm is not open.

@@ -133,8 +133,8 @@ func newRuns() Runs {
 	return t
 }
 
-// History returns a view of the table by age and group, which is used to delete the oldest runs.
-func (t *Runs) History() History { return History{rows: &t.Rows, byGroup: t.byGroup} }
+// ByAge returns a view of the table by age and group, which is used to delete the oldest runs.
+func (t *Runs) ByAge() History { return History{rows: &t.Rows, byGroup: t.byGroup} }
 
 // Newest yields the ended runs of a subscription, the newest first.
 func (t *Runs) Newest(group, sub string) iter.Seq[Run] {

@@ -8,8 +8,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state/table"
 )
 
-// Setback counts the rebalancing moves to a worker that have failed. The higher the count, the longer balancing avoids
-// the worker.
+// Setback counts the rounds of rebalancing that have failed on a worker. Moves that fail together count once. The
+// higher the count, the longer balancing avoids the worker.
 type Setback struct {
 	// Count is from 1 to MaxSetbacks.
 	Count int `json:"count"`

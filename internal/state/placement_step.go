@@ -52,8 +52,8 @@ func (c *Checkpoint) Step() *Step {
 	return c.StoredStep
 }
 
-// StepOfRun returns the state of a subscription's step handler if the current owner has reported it, or nil. x may be
-// nil.
+// StepOfRun returns the state of a subscription's step handler if its current owner, or its last one if it has none,
+// has reported it, or nil. x may be nil.
 func (s *State) StepOfRun(x *Placement) *Step {
 	if x == nil || s.Checkpoints.Len() == 0 {
 		return nil

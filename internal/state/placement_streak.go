@@ -17,8 +17,8 @@ func (x *Placement) FailureStatus() failures.Status {
 	}
 }
 
-// LastOfStreak returns the newest failed run of the current streak, or nil. Unlike History.LastOfStreak, it accepts a
-// nil receiver.
+// LastOfStreak returns the newest failed or crashed run of the current streak, or nil. Unlike History.LastOfStreak, it
+// accepts a nil receiver.
 func (x *Placement) LastOfStreak() *failures.BadRun {
 	if x == nil {
 		return nil
@@ -115,8 +115,8 @@ func (t *Placements) Suspects(group string, p Process) (crashes, subscriptions i
 	return int(fromDescending(key)), t.Counter(t.suspectCounts, group, p.ID, p.Incarnation, key)
 }
 
-// BlameOn returns the total blame of the subscriptions on a worker that are suspected of having crashed an earlier
-// owner.
+// BlameOn returns the total blame of the crash suspects that are being tested on a worker. See
+// failures.History.OnTrial.
 func (t *Placements) BlameOn(group, id string) int {
 	return t.Counter(t.trialCounts, group, id)
 }

@@ -170,7 +170,7 @@ func (t *Placements) ServedBy(group, id string) iter.Seq[*Placement] {
 	}
 }
 
-// ServingSince returns when the worker's longest-running subscription began to serve.
+// ServingSince returns when the worker's longest-running subscription that is not failing began to serve.
 func (t *Placements) ServingSince(group, id string) (since time.Time, found bool) {
 	key, found := t.FirstUnder(t.byServing, group, id, "")
 	if found {

@@ -179,8 +179,8 @@ func (o *Offer) openRangeKeys(place string, list func(string)) {
 	}
 }
 
-// indexOffer updates the index keys of an offer's workers, because the offer's record may be written or loaded after
-// theirs.
+// indexOffer updates workersByLoad when an Offer (a list of subscriptions that workers can serve) changes. The workers
+// with that offer may have been indexed before it was written or loaded, and so without its open ranges.
 func (s *State) indexOffer(name string, old, o *Offer) {
 	for _, place := range slices.Collect(table.SpanOf(&s.workersByLoad).Under(SplitName(name)).From("")) {
 		old.openRangeKeys(place, s.workersByLoad.Delete)

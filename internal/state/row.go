@@ -56,7 +56,8 @@ func (t Tally) Plus(other Tally) Tally {
 	return t
 }
 
-// Working counts the subscriptions that are running or being handed over.
+// Working counts the subscriptions whose work is getting done: those that run without a stall or a crash loop, even on
+// a worker that is shutting down.
 func (t Tally) Working() int { return t[RowRunning] + t[RowHandingOver] }
 
 // Missing counts the subscriptions without a worker, whether or not their alarm has been raised.
@@ -227,8 +228,8 @@ func (s *State) indexRows(group string, subs ...string) {
 	s.rows.notRunning.count(group, &notRunningChange)
 }
 
-// indexRowOfPlacement recomputes a subscription's condition after its placement has changed. A group with only placed
-// workers and no stalls skips that work.
+// indexRowOfPlacement recomputes a subscription's condition after its placement has changed. It skips that work if the
+// group has no watched workers, and no group has a stall.
 func (s *State) indexRowOfPlacement(old, x *Placement) {
 	if old != nil && x != nil && old.Condition() == x.Condition() {
 		return

@@ -62,18 +62,18 @@ type State struct {
 
 // PlacementTables say which subscriptions should run, and on which workers.
 type PlacementTables struct {
-	Workloads   Workloads
-	Members     Members
-	Offers      Offers
-	Placements  Placements
-	Fleets      Fleets
-	Rollouts    Rollouts
-	Stalls      Stalls
-	Runs        Runs
-	Checkpoints Checkpoints
-	Formers     FormerCheckpoints
-	// EarlierFormers has the previous checkpoint values that a newer value with the same cause has superseded.
-	EarlierFormers FormerCheckpoints
+	Workloads    Workloads
+	Members      Members
+	Offers       Offers
+	Placements   Placements
+	Fleets       Fleets
+	Rollouts     Rollouts
+	Stalls       Stalls
+	Runs         Runs
+	Checkpoints  Checkpoints
+	FormerValues FormerCheckpoints
+	// EarlierFormerValues has the previous checkpoint values that a newer value with the same cause has superseded.
+	EarlierFormerValues FormerCheckpoints
 
 	CheckpointAlarms CheckpointAlarms
 }
@@ -112,8 +112,9 @@ func New() State {
 		PlacementTables: PlacementTables{
 			Workloads: newWorkloads(), Offers: newOffers(), Placements: newPlacements(), Fleets: newFleets(),
 			Stalls: newStalls(), Runs: newRuns(), Members: newMembers(), Rollouts: newRollouts("rollout"),
-			Checkpoints: newCheckpoints(), Formers: newFormers("former"), CheckpointAlarms: newCheckpointAlarms(),
-			EarlierFormers: newFormers("earlier"),
+			Checkpoints: newCheckpoints(), FormerValues: newFormerCheckpoints("former"),
+			CheckpointAlarms:    newCheckpointAlarms(),
+			EarlierFormerValues: newFormerCheckpoints("earlier"),
 		},
 		ClaimTables: ClaimTables{
 			Claims: newClaims(), Assignments: newAssignments(), Plans: newPlans(), Conflicts: newConflicts(),
@@ -141,7 +142,7 @@ func (s *State) tables() []*anyTable {
 		&s.BusAlarms.anyTable, &s.Suspensions.anyTable,
 		&s.Audit.anyTable, &s.Logouts.anyTable, &s.Credentials.anyTable, &s.Rollouts.anyTable,
 		&s.Features.anyTable, &s.PeerAlarms.anyTable, &s.Checkpoints.anyTable, &s.JournalCuts.anyTable,
-		&s.Formers.anyTable, &s.EarlierFormers.anyTable, &s.CheckpointAlarms.anyTable,
+		&s.FormerValues.anyTable, &s.EarlierFormerValues.anyTable, &s.CheckpointAlarms.anyTable,
 		&s.WatchedRuns.anyTable, &s.WatchedRollouts.anyTable, &s.WatchedVersions.anyTable, &s.RolloutLogs.anyTable,
 	}
 }

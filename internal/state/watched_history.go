@@ -41,8 +41,8 @@ func newWatchedRuns() WatchedRuns {
 	return t
 }
 
-// History returns a view of the table by age and group, which is used to delete the oldest runs.
-func (t *WatchedRuns) History() History { return History{rows: &t.Rows, byGroup: t.byGroup} }
+// ByAge returns a view of the table by age and group, which is used to delete the oldest runs.
+func (t *WatchedRuns) ByAge() History { return History{rows: &t.Rows, byGroup: t.byGroup} }
 
 // recordsOf yields the names of the records with a run of a subscription, the newest first.
 func (t *WatchedRuns) recordsOf(group, sub string) iter.Seq[string] {

@@ -16,7 +16,7 @@ import (
 	sdktrace "go.opentelemetry.io/otel/sdk/trace"
 )
 
-// newSpanExporter returns an OTLP exporter for traces. WithProxy gives each HTTP exporter its own connections, so that
+// WithProxy gives each HTTP exporter its own connections, so that
 // a replacement does not inherit a dead one.
 
 func newSpanExporter(ctx context.Context, protocol string) (sdktrace.SpanExporter, error) {

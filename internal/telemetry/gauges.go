@@ -294,7 +294,7 @@ func showHealth(s *State, show observeFunc) {
 	}
 }
 
-// withAlarm returns a function that counts a group's alarms of the given event type.
+// withAlarm returns a function that counts the subscriptions, workers or rollouts of a group that have the given alarm.
 func withAlarm(raisedBy model.EventType) func(*query.GroupSummary) int {
 	return func(g *query.GroupSummary) int {
 		for _, t := range g.Health.Problems {

@@ -123,7 +123,7 @@ func actions() map[string]actionKind {
 // handleAction handles every request under /actions/.
 func (s *site) handleAction(w http.ResponseWriter, r *http.Request, name string) {
 	kind, known := actions()[name]
-	r = author.Mark(actingAs(r, name), model.ViaDashboard, kind.audit)
+	r = author.WithAuthor(actingAs(r, name), model.ViaDashboard, kind.audit)
 	p := s.screen(r, view{route: actionsPrefix + name})
 	switch {
 	case !known:

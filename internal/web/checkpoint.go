@@ -44,10 +44,10 @@ func formerCauseText(cause model.FormerCause) string {
 	}[cause]
 }
 
-func (p *screen) formersOf(x *query.Placement) node {
+func (p *screen) formerValuesOf(x *query.Placement) node {
 	var rows []any
 	earlier := 0
-	for _, f := range x.Formers {
+	for _, f := range x.FormerValues {
 		if f.Earlier {
 			earlier++
 			continue
@@ -140,7 +140,7 @@ func (f *form) askUndoCheckpoint() (*confirmation, error) {
 		return nil, err
 	}
 	x, err := f.chosenPlacement()
-	for _, former := range x.Formers {
+	for _, former := range x.FormerValues {
 		if former.Cause == cause && !former.Earlier {
 			q.Facts = append(q.Facts, fact(formerCauseText(cause), span("long", name(former.Value))))
 		}

@@ -23,7 +23,7 @@ func (p *screen) elections() []node {
 	t := table(p, "elections", "Elections of workers", electionColumns(), list,
 		func(e *query.Election) views.Row {
 			lease := textf("ended {}", p.ago(e.EndedAt))
-			// Rounded, so that the page does not change while the lease is being renewed.
+			// Rounded, so that an unchanged lease renders an identical page.
 			if e.State == model.ElectionActive {
 				lease = all(p.countdown(p.sum.Now.Add(e.Remaining).Round(time.Second), false),
 					subline(textf("held for {}", p.age(e.AcquiredAt))))

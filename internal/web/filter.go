@@ -25,7 +25,8 @@ func selectField(name, label string, options ...string) views.Field {
 	return f
 }
 
-// control returns the form control for a query parameter: a select, or a text field if the parameter is free text.
+// control returns the form control for a query parameter: a select, or a text field for from and to. For any other
+// parameter it returns the zero Field.
 func (v view) control(name string) views.Field {
 	f := func(label string, options ...string) views.Field { return selectField(name, label, options...) }
 	switch name {

@@ -83,8 +83,7 @@ func worstSegment(g state.Segments) node {
 		textf("No subscription is running"))
 }
 
-// rolloutSentence renders a rollout's verdict with its figures. Pass the group's Progress only if r is the group's
-// current rollout.
+// rolloutSentence renders a rollout's verdict with its figures. Pass the group's Progress only if r is its Rollout.
 func (p *screen) rolloutSentence(r *query.RolloutRecord, now *query.Progress) node {
 	g, _ := p.counts(r.Group)
 	overdue := plural(g.Overdue, "1 worker is past its deadline", "{} workers are past their deadline")

@@ -62,7 +62,7 @@ func (p *screen) subscription() []node {
 		p.stepOf(x),
 		configOf(x),
 		p.checkpointOf(x),
-		p.formersOf(x),
+		p.formerValuesOf(x),
 		when(x.Step == nil || x.Lag != nil,
 			section("Behind", p.lagOf(model.PeerKey{Group: s.Group, InstanceID: owner}))),
 		p.explanation(&s),

@@ -92,8 +92,8 @@ func (m renderTime) endpointState(w *webhook.Webhook) node {
 	return views.Badge(status(toneGood, "Enabled"))
 }
 
-// mayDisable reports whether to offer the action "Disable". It is also offered for a webhook that the service has
-// disabled, because that ends its alarm.
+// mayDisable reports whether to offer the action "Disable". It is also offered for a disabled webhook that still has
+// its alarm, because disabling it by hand ends that alarm.
 func mayDisable(w *webhook.Webhook) bool { return w.Enabled || !w.BrokenSince.IsZero() }
 
 func (p *screen) retryAllAction(w *webhook.Webhook) []views.Link {

@@ -82,7 +82,7 @@ func checkpointed() *stage {
 	saved.SteppedAt = saved.SavedAt
 	for i := range s.placed {
 		s.placed[i].Checkpoint = saved
-		s.placed[i].Formers = []*state.FormerCheckpoint{
+		s.placed[i].FormerValues = []*state.FormerCheckpoint{
 			{Checkpoint: model.Checkpoint{Value: "1042"}, Cause: model.LostByRollout, LostAt: ago(2 * time.Hour)},
 		}
 	}

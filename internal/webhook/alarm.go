@@ -127,7 +127,7 @@ func (a *alarmState) recordSent(r *notify.AttemptResult, w *state.Webhook) {
 	if a.lastSentCount == 0 {
 		r.FirstToldAt = a.now.UTC()
 	}
-	// A group that has only just gone down still counts as degraded, because the alarm for that is yet to come.
+	// Keep the group recorded as degraded until the alarm has grown too, so that going down gets its own message.
 	r.Degraded = r.Told > 0 && (a.health.Level == health.Degraded || a.wasDegraded && !a.hasGoneDown())
 	r.Escalated = w.Format == state.FormatPagerDuty && a.needsSecondIncident()
 }
@@ -180,8 +180,8 @@ func (c *scheduler) nextMessage() (next *sendStep) {
 	if c.w.Format == "" {
 		return nil
 	}
-	waiting := slices.Collect(c.v.Deliveries.WithAlarmKey(c.w.ID))
-	for place := range c.v.Unsent.WithAlarmKey(c.w.ID) {
+	waiting := slices.Collect(c.v.Deliveries.AboutAlarms(c.w.ID))
+	for place := range c.v.Unsent.AboutAlarms(c.w.ID) {
 		waiting = append(waiting, notify.FirstDelivery(c.v, c.w.ID, place))
 	}
 	slices.SortStableFunc(waiting, func(a, b *state.Delivery) int { return a.NextAttemptAt.Compare(b.NextAttemptAt) })

@@ -248,7 +248,7 @@ func patch(w *state.Webhook, req *Patch, now time.Time, f *fieldErrors) {
 		w.FailingSince = time.Time{}
 		w.LastFailureAt = time.Time{}
 		w.AlarmWaitsSince = time.Time{}
-	case w.InUse(): // this also applies to a webhook that the service has disabled
+	case w.InUse(): // also if the service has disabled it, because the user may not want it back
 		w.Enabled = false
 		w.DisabledReason = state.DisabledByRequest
 		w.DisabledAt = now

@@ -12,9 +12,9 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// pendingIndex maps the IDs of deliveries that have had no attempt yet to the positions of their events. It is built on
-// demand rather than by the ledger's writer, where the hashing would halve the rate of registrations with 100
-// endpoints. It may still list deliveries that have been attempted since.
+// pendingIndex maps the IDs of deliveries that have had no attempt yet to the positions of their events. The sender and
+// each lookup update it, rather than the ledger's writer, where the hashing would halve the rate of registrations with
+// 100 endpoints. It may still list deliveries that have been attempted since.
 type pendingIndex struct {
 	sync.Mutex
 

@@ -88,7 +88,8 @@ func (c *scheduler) goodAt() time.Time {
 
 func triedAt(d *state.Delivery) time.Time { return model.Later(d.CreatedAt, d.LastAttempt().At) }
 
-// waitsForRetry reports whether a delivery has failed and is waiting for its next scheduled attempt.
+// waitsForRetry reports whether a delivery's next attempt is in the future. It is false for a reminder that has had no
+// attempt yet.
 func (c *scheduler) waitsForRetry(d *state.Delivery) bool {
 	return d != nil && d.NextAttemptAt.After(c.now) && (!d.Reminder || d.AttemptCount > 0)
 }
@@ -168,8 +169,8 @@ func (c *scheduler) nextMissed(class int) *sendStep {
 	return nil
 }
 
-// nextProbe returns the delivery with which to probe a failing endpoint: first the most urgent one, and then the
-// oldest, in case the first fails for a reason of its own.
+// nextProbe returns the delivery with which to probe a failing endpoint: first the most urgent one, and then the one
+// that has gone longest without an attempt, in case the first fails for a reason of its own.
 func (c *scheduler) nextProbe() *sendStep {
 	if !c.probes || len(c.busy) > 0 || c.v.Deliveries.Count(c.w.ID, state.DeliveryPending) == 0 {
 		return nil

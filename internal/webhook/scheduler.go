@@ -124,7 +124,7 @@ func (c *scheduler) nextOf(unsent iter.Seq[string], ranks ...state.Rank) (next *
 		return t != nil || passed%maxPassed == 0
 	}
 	for eventKey := range unsent {
-		isMessage := c.w.Format != "" && c.v.Unsent.HasAlarmKey(eventKey)
+		isMessage := c.w.Format != "" && c.v.Unsent.IsAboutAlarm(eventKey)
 		if !isMessage && offer(notify.FirstDelivery(c.v, c.w.ID, eventKey)) {
 			break
 		}

@@ -22,8 +22,8 @@ const maxSleep, minSleep = time.Minute, 100 * time.Microsecond
 // Attempts are rate-limited, so that one event for a hundred webhooks leaves CPU time for the workers' requests.
 const attemptsPerSecond, attemptsAtOnce = 1000, 4
 
-// maxExtraAttempts limits the attempts that all webhooks together run beyond their default concurrency.
-const maxExtraAttempts = 4 * MaxConcurrency
+// maxAboveDefaultConcurrency limits the attempts that all webhooks together run beyond their default concurrency.
+const maxAboveDefaultConcurrency = 4 * MaxConcurrency
 
 // sender schedules and starts delivery attempts. All its state belongs to one goroutine.
 type sender struct {
@@ -145,7 +145,7 @@ func (s *sender) hasRoom(w *state.Webhook) bool {
 	case len(e.busy) < usual:
 		return s.shared < s.e.opts.SharedAttempts
 	}
-	return s.wider < maxExtraAttempts
+	return s.wider < maxAboveDefaultConcurrency
 }
 
 // counterFor returns the concurrency counter for a new attempt, given how many others its webhook is running.

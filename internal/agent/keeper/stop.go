@@ -89,6 +89,6 @@ func (k *keeper) signalAdopted() {
 	}
 }
 
-// process is a descendant of the keeper. top is the keeper's direct child that it descends from, which may be the
+// process is a descendant of this process. top is this process's direct child that it descends from, which may be the
 // process itself.
 type process struct{ pid, parent, group, top int }

@@ -84,7 +84,7 @@ func (b *Budget) exceeds(percent int64) bool {
 	return b.limit.Load() > 0 && b.needed() > b.share(percent)
 }
 
-// Use returns the memory use, as a share of what is available for new workers and subscriptions.
+// Use returns the limit and how full the memory is. Fill is 1 at workersUpTo, and 2 at reserveUpTo.
 func (b *Budget) Use() model.MemoryUse {
 	use := model.MemoryUse{Limit: b.limit.Load()}
 	if use.Limit > 0 {

@@ -15,8 +15,8 @@ const maxUserAgent = 200
 
 type key struct{}
 
-// Mark returns a copy of the request whose context names the author and the action for the audit log.
-func Mark(r *http.Request, via model.Via, action string) *http.Request {
+// WithAuthor returns a copy of the request whose context names the author and the action for the audit log.
+func WithAuthor(r *http.Request, via model.Via, action string) *http.Request {
 	p := auth.From(r.Context())
 	var scope auth.Scope
 	if p.Authenticated() {

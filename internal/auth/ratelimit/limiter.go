@@ -64,7 +64,8 @@ func New(o Options) *Limiter {
 	}
 }
 
-// Error means that a request was rejected because of a rate limit. Wait is the time until a retry can succeed.
+// Error means that a request was rejected because of a rate limit, and has had no effect. Wait is the time until a
+// retry can succeed.
 type Error struct {
 	Detail string
 	Wait   time.Duration

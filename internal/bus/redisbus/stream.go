@@ -103,8 +103,8 @@ func (c *cursor) Next(ctx context.Context) (messages []*bus.Message, err error) 
 	return messages, nil
 }
 
-// rewindIfInFuture moves the cursor back if its position is ahead of the server's clock, where it would miss new
-// entries. That happens after a failover to a server whose clock is behind.
+// rewindIfInFuture moves the cursor back if it is ahead of both the server's clock and the stream's last entry, where
+// it would miss new entries. That happens if the stream is lost, and the new server's clock is behind.
 func (c *cursor) rewindIfInFuture(ctx context.Context) error {
 	future, recent, err := c.conn.idsAroundNow(ctx)
 	if err != nil || compareIDs(c.id, future) < 0 {

@@ -34,7 +34,7 @@ type loader struct {
 	all     []*setting
 	flags   map[string]string // by name, those given
 	environ []string
-	// unvalidated skips the checks across settings. Each value is still parsed.
+	// unvalidated ignores the errors of Options.Validate. Each value is still parsed.
 	unvalidated      bool
 	faults, warnings []string
 }

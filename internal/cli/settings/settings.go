@@ -43,7 +43,7 @@ func (s *setting) shown(o *app.Options) string {
 	return text
 }
 
-// defaultText returns the default as the help and the reference show it. The identity gets a placeholder, because its
+// defaultText returns the default as the help and the reference show it. It returns "" for the identity, because its
 // default differs by machine.
 func (s *setting) defaultText(defaults *app.Options) string {
 	if s.name == "identity" {

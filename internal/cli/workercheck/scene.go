@@ -165,8 +165,8 @@ func (s *scene) awaitPhase(
 	return name, err
 }
 
-// refusal returns the first error with which the service rejected one of the program's messages. That is usually the
-// cause of any other failure.
+// refusal returns the first error with which the service rejected a heartbeat, a shutdown notification or an attempt to
+// lead. That is usually the cause of any other failure.
 func (s *scene) refusal() error {
 	m, found := s.find(time.Time{}, func(m *message) bool { return m.status/100 == 4 && m.kind <= acquire })
 	if !found {

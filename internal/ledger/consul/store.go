@@ -113,8 +113,8 @@ func (s *Store) Append(ctx context.Context, session string, e ledger.Entry) erro
 	return s.write(ctx, session, next, e.Writes)
 }
 
-// Verify implements ledger.Verifier.
-func (s *Store) Verify(ctx context.Context) error {
+// VerifyHead implements ledger.Verifier.
+func (s *Store) VerifyHead(ctx context.Context) error {
 	_, err := s.confirmStored(ctx, s.last, fmt.Errorf("%w: the store was restored or changed", ledger.ErrDeposed))
 	return err
 }

@@ -149,9 +149,9 @@ func TestLoad_NumbersGoOnAfterAnOlderSnapshotIsRestored(t *testing.T) {
 			Number: last, Writes: map[string][]byte{"a": []byte("lost")},
 		}))
 	}
-	require.NoError(t, s.Verify(t.Context()))
+	require.NoError(t, s.VerifyHead(t.Context()))
 	require.NoError(t, p.client.Snapshot().Restore(nil, bytes.NewReader(snapshot)))
-	require.ErrorIs(t, s.Verify(t.Context()), ledger.ErrDeposed)
+	require.ErrorIs(t, s.VerifyHead(t.Context()), ledger.ErrDeposed)
 	require.ErrorIs(t, s.Append(t.Context(), term, ledger.Entry{Number: last + 1, Writes: map[string][]byte{"a": nil}}),
 		ledger.ErrDeposed)
 	fresh := *p

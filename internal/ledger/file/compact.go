@@ -9,7 +9,7 @@ import (
 const (
 	// minFreeToCompact is the free space in bytes below which the file is not compacted.
 	minFreeToCompact = 16 << 20
-	// maxLiveCompaction is the size in bytes up to which the file is compacted while requests wait. A larger file is
+	// maxLiveCompaction is the most live data, in bytes, that is copied while requests wait. A file with more is
 	// compacted only when a term begins.
 	maxLiveCompaction = 32 << 20
 )

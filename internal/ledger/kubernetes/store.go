@@ -85,7 +85,7 @@ func (s *Store) Load(ctx context.Context, session string) (map[string][]byte, ui
 	s.resumed = s.head.Entry
 	records, err := s.readRecords(ctx, s.head.Parts, s.head.tail)
 	if errors.Is(err, ledger.ErrCorrupt) { // a later leader may have deleted the parts in a compaction
-		err = cmp.Or(s.Verify(ctx), err)
+		err = cmp.Or(s.VerifyHead(ctx), err)
 	}
 	return records, s.head.Number, err
 }
@@ -158,8 +158,8 @@ func (s *Store) Append(ctx context.Context, session string, e ledger.Entry) erro
 	return nil
 }
 
-// Verify implements ledger.Verifier.
-func (s *Store) Verify(ctx context.Context) error {
+// VerifyHead implements ledger.Verifier.
+func (s *Store) VerifyHead(ctx context.Context) error {
 	stored, err := s.readHead(ctx)
 	if err == nil && stored.Hash != s.head.Hash {
 		return fmt.Errorf("%w: the store was restored or changed", ledger.ErrDeposed)

@@ -88,10 +88,10 @@ func TestAppendSurvivesALabelButNotADeletedHead(t *testing.T) {
 	w := lead(t, p.open())
 	p.admin(http.MethodPatch, w.secrets, "head",
 		engine.Object{"metadata": engine.Object{"labels": engine.Object{"backup": "daily"}}})
-	require.NoError(t, w.Verify(t.Context()))
+	require.NoError(t, w.VerifyHead(t.Context()))
 	require.NoError(t, w.write(t.Context(), "a", []byte{1}))
 	p.admin(http.MethodDelete, w.secrets, "head", nil)
-	require.ErrorIs(t, w.Verify(t.Context()), ledger.ErrDeposed)
+	require.ErrorIs(t, w.VerifyHead(t.Context()), ledger.ErrDeposed)
 	require.ErrorIs(t, w.write(t.Context(), "b", []byte{1}), ledger.ErrDeposed)
 }
 

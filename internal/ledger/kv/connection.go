@@ -16,7 +16,7 @@ import (
 // pageTimeout bounds one page of a load.
 const pageTimeout = 30 * time.Second
 
-// Connection holds one client of an engine, and replaces it after any failure. That handles unresponsive connections,
+// Connection holds one client of an engine, and replaces it after a failure. That handles unresponsive connections,
 // nodes without a quorum, former primaries and rotated passwords alike.
 type Connection[C io.Closer] struct {
 	// IsBusy reports whether an error of the engine means "try again".

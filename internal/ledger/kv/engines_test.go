@@ -143,7 +143,7 @@ func TestRedis_SaysWhatItsSettingsRisk(t *testing.T) {
 	assert.Contains(t, p.fill().Warning(), "Raise the maxmemory")
 	send("CONFIG SET maxmemory 1gb maxmemory-policy allkeys-lru")
 	require.ErrorIs(t, p.open().Check(t.Context()), kv.ErrUnsafeServer)
-	require.NoError(t, w.Verify(t.Context()), "a replica that runs goes on")
+	require.NoError(t, w.VerifyHead(t.Context()), "a replica that runs goes on")
 	assert.Contains(t, w.Caution(), "maxmemory-policy allkeys-lru")
 
 	for _, step := range [][2]string{

@@ -75,7 +75,7 @@ func (s *Store) Load(ctx context.Context, session string) (map[string][]byte, ui
 	if err != nil {
 		return nil, 0, err
 	}
-	return records, s.last.Number, s.Verify(ctx) // proves that the store did not change between the pages
+	return records, s.last.Number, s.VerifyHead(ctx) // proves that the store did not change between the pages
 }
 
 // fence writes a head with a new, higher entry number, so that the previous leader's writes fail.
@@ -138,8 +138,8 @@ func (s *Store) EntrySize() (usual ledger.EntrySize) {
 	return usual
 }
 
-// Verify implements ledger.Verifier.
-func (s *Store) Verify(ctx context.Context) error {
+// VerifyHead implements ledger.Verifier.
+func (s *Store) VerifyHead(ctx context.Context) error {
 	v, err := s.readAndCompare(ctx)
 	if err == nil && v.head.Hash != s.last.Hash {
 		return fmt.Errorf("%w: the store was restored or changed", ledger.ErrDeposed)

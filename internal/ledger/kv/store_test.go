@@ -177,7 +177,7 @@ func reportsARollback(t *testing.T, server engine.Store) {
 	restore()
 	p.settle()
 	for _, call := range []func() error{
-		func() error { return old.write(t.Context(), "late") }, func() error { return old.Verify(t.Context()) },
+		func() error { return old.write(t.Context(), "late") }, func() error { return old.VerifyHead(t.Context()) },
 	} {
 		eventually(t, func() error {
 			if err := call(); !errors.Is(err, ledger.ErrDeposed) {

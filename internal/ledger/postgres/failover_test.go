@@ -63,13 +63,13 @@ func TestAPromotedStandbyThatIsBehindIsReportedOnceByWhoeverLeadsNext(t *testing
 	require.NoError(t, third.write("next"))
 	assert.Nil(t, third.TakeRollback(), "only the second leader knows")
 
-	require.ErrorIs(t, settles(t, func() error { return second.Verify(t.Context()) }), ledger.ErrDeposed)
+	require.ErrorIs(t, settles(t, func() error { return second.VerifyHead(t.Context()) }), ledger.ErrDeposed)
 	require.NoError(t, (&lease{db: third.Database}).Renew(t.Context(), third.session))
 	r := third.TakeRollback()
 	require.NotNil(t, r)
 	assert.Equal(t, []uint64{first.number, second.number}, []uint64{r.Kept, r.Lost})
 	assert.WithinDuration(t, time.Now(), *r.Since, 10*time.Minute)
-	require.NoError(t, third.Verify(t.Context()))
+	require.NoError(t, third.VerifyHead(t.Context()))
 	assert.Nil(t, third.TakeRollback())
 	assert.Nil(t, lead(t, second.Database).TakeRollback())
 }

@@ -34,7 +34,7 @@ func (d *Database) Load(ctx context.Context, session string) (map[string][]byte,
 			return nil, 0, err
 		}
 	}
-	return records, number, d.Verify(ctx) // proves that the store did not change between the pages
+	return records, number, d.VerifyHead(ctx) // proves that the store did not change between the pages
 }
 
 // Resumed implements ledger.Resumer.
@@ -144,8 +144,8 @@ func (d *Database) Append(ctx context.Context, session string, e ledger.Entry) e
 // EntrySize implements ledger.Sizer.
 func (*Database) EntrySize() ledger.EntrySize { return ledger.LargeEntries }
 
-// Verify implements ledger.Verifier.
-func (d *Database) Verify(ctx context.Context) error {
+// VerifyHead implements ledger.Verifier.
+func (d *Database) VerifyHead(ctx context.Context) error {
 	r, err := d.readAndCompare(ctx)
 	if err == nil && r.hash != d.head {
 		return fmt.Errorf("%w: the store was restored or changed", ledger.ErrDeposed)

@@ -185,7 +185,7 @@ func TestAppendEndsTheTermWhenTheTablesAreDropped(t *testing.T) {
 	require.NoError(t, w.write("a"))
 	shared(t).SQL(1, names(p.schema, "").Replace("DROP SCHEMA {schema} CASCADE"))
 	require.ErrorIs(t, w.write("b"), ledger.ErrDeposed)
-	require.ErrorIs(t, w.Verify(t.Context()), errGone)
+	require.ErrorIs(t, w.VerifyHead(t.Context()), errGone)
 	require.NoError(t, life(t, p.open())) // a replica that starts now makes the tables
 	assert.Greater(t, lead(t, w.Database).number, w.number)
 }

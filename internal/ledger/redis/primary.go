@@ -71,8 +71,8 @@ func (p *primary) isReplaced(ctx context.Context) bool {
 	return err == nil && address != p.client.Options().Addr
 }
 
-// connect connects to the primary. The first time, it rejects a server whose eviction policy could delete the records.
-// Later it accepts one, because failing would stop a running service.
+// connect connects to the primary. Until one server has passed the check, it rejects any whose eviction policy could
+// delete the records. After that it accepts them, because failing would stop a running service.
 func (e *engine) connect(ctx context.Context, _ int) (p *primary, err error) {
 	p, err = e.findPrimary(ctx)
 	var s *settings

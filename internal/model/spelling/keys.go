@@ -13,7 +13,7 @@ func IntendedKey(key string, given, known []string) string {
 	return cmp.Or(SameExceptStyle(key, known), NearMiss(key, absent))
 }
 
-// NotKnown returns the rest of a sentence about an unknown key, with the suggestion if there is one.
+// NotKnown returns the rest of a sentence about an unknown key, which suggests the key that was probably meant.
 func NotKnown(meant string) string {
 	if strings.HasSuffix(meant, "_seconds") {
 		meant += ", a number"

@@ -36,7 +36,7 @@ func normaliseValue(value jsontext.Value, into reflect.Type, isName bool) jsonte
 	case kind == reflect.Struct, kind == reflect.Map:
 		return normaliseObject(value, into)
 	case kind == reflect.Slice && into != reflect.TypeFor[jsontext.Value]():
-		return normaliseList(value, into.Elem())
+		return coerceToArray(value, into.Elem())
 	}
 	return value
 }
@@ -83,7 +83,9 @@ func normaliseField(m member, into reflect.Type) jsontext.Value {
 	return normaliseValue(m.value, into, slices.Contains(strings.Fields(idKeys), m.key))
 }
 
-func normaliseList(value jsontext.Value, element reflect.Type) jsontext.Value {
+// coerceToArray turns the other forms in which workers send a list into a JSON array: a single name, or an object with
+// numeric keys.
+func coerceToArray(value jsontext.Value, element reflect.Type) jsontext.Value {
 	var items []member
 	switch kind := value.Kind(); {
 	case kind == '[', kind == '{':

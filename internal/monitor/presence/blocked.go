@@ -21,7 +21,7 @@ func (p *Presence) MayBeBlocked(name string) bool {
 }
 
 // ExtendIfBlocked extends a peer's expired timeout by the time for which its heartbeats may have been queued. It
-// returns false if there is no such time.
+// returns false if the timeout is not extended.
 func (p *Presence) ExtendIfBlocked(name string) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -79,7 +79,7 @@ func spacedAlike(a, b stampedBeat) bool {
 }
 
 // isLate reports whether a heartbeat was in transit for longer than the timeout. If the peer's clock was set back, its
-// heartbeats only seem late. After a few of them, late recognises that and returns false.
+// heartbeats only seem late. After a few of them, isLate recognises that and returns false.
 func (k *clockEstimator) isLate(now, stamp time.Time, timeout time.Duration) bool {
 	least, known := k.smallest()
 	if stamp.IsZero() || !known || now.Sub(stamp)-least <= timeout {

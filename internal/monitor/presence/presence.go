@@ -16,7 +16,8 @@ type Presence struct {
 	timeouts *timers.Queue
 	now      func() time.Time
 	bus      busState
-	// blocked is the total time for which heartbeats may have been queued on their way to this process.
+	// blocked is the sum of all AddBlockedTime calls. Its growth since a peer's last heartbeat extends that peer's
+	// timeout.
 	blocked time.Duration
 }
 

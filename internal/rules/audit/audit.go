@@ -50,7 +50,7 @@ func Record(d *state.Draft, by *model.Author, command func() error) error {
 func ForgetOldest(d *state.Draft, limit int) {
 	records := quota.Limit{Resource: model.ResourceAudit, Most: limit}
 	bytes := quota.Limit{Resource: model.ResourceAuditBytes, Most: maxAuditBytes}
-	for cut := range quota.Trim(d, d.Audit.History(), records, bytes) {
+	for cut := range quota.Trim(d, d.Audit.ByAge(), records, bytes) {
 		d.ForgetAudit(cut.Record)
 	}
 }

@@ -7,8 +7,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// recentAttempts is how many of a subscription's newest failed runs make it avoid the workers that they ran on. If all
-// of them counted, a worker that joins during an outage would get every subscription.
+// recentAttempts is how many of a subscription's newest failed or crashed runs make it avoid the workers that they ran
+// on. If all of them counted, a worker that joins during an outage would get every subscription.
 const recentAttempts = 3
 
 // retryPenalty returns 0, 1 or 2: one point if the worker has just started, and one if it has had recent failures. In

@@ -53,7 +53,7 @@ func SetbackAfter(s *state.State, now time.Time, p *state.Peer, run *state.Run) 
 	return &state.Setback{Count: min(count+1, state.MaxSetbacks), At: run.EndedAt}
 }
 
-// setbacks returns how many rebalancing moves to a worker have failed recently. It includes the failures of workers
+// setbacks returns how many rounds of rebalancing have failed on a worker recently. It includes the failures of workers
 // that were lost before this process started, because it may be one of them under a new id.
 func (c *Choice) setbacks(p *state.Peer) (count int) {
 	// A machine that was bad long ago gets work like any other.

@@ -95,7 +95,7 @@ func InGroup(s *state.State, now time.Time, group string) *Choice {
 	}
 }
 
-// maxObjections is the capacity of a judgement's array of costs. It must be at least len(objections).
+// maxObjections is the capacity of an evaluation's array of costs. It must be at least len(objections).
 const maxObjections = 32
 
 // evaluation says how well one worker suits the subscription.

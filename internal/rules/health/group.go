@@ -23,7 +23,7 @@ const (
 	Changing
 	// Degraded means that the group has an open alarm, but some of its subscriptions are running.
 	Degraded
-	// Down means that the group has an open alarm, and none of its subscriptions is running.
+	// Down means that the group has an open alarm, and none of its subscriptions is getting work done.
 	Down
 )
 
@@ -45,7 +45,8 @@ type Group struct {
 	Reason string
 	// Since is when the group's oldest open alarm began, or zero.
 	Since time.Time
-	// Working counts the subscriptions that are running or being handed over, and Total counts all of them.
+	// Working counts the subscriptions whose work is getting done (see state.Tally.Working), and Total counts all of
+	// them.
 	Working, Total int
 	Tally          state.Tally
 	Problems       []Problem

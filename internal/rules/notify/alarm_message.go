@@ -8,7 +8,7 @@ import (
 // Chats and pagers get the current state of an alarm, instead of one message for each event. A message is composed only
 // when it is sent, so an event adds nothing while a message about its alarm is already queued.
 
-// AlarmKeyOf returns the alarm that an event belongs to. It returns zero unless the webhook is a chat or pager, and the
+// AlarmKeyOf returns the alarm that an event belongs to. It returns zero unless the webhook has a format, and the
 // event raises or ends an alarm.
 func AlarmKeyOf(w *state.Webhook, t model.EventType, group string) state.AlarmKey {
 	if w == nil || w.Format == "" {

@@ -26,7 +26,8 @@ type AttemptResult struct {
 	// Skipped is true if the message was not sent because it had nothing new to say. That says nothing about the
 	// endpoint's health.
 	Skipped bool
-	// Extra is true for a retry ahead of schedule. Each delivery gets at most one such retry a minute.
+	// Extra is true for a retry ahead of schedule because the endpoint works again, as opposed to a probe. Each
+	// delivery gets at most one a minute.
 	Extra bool
 	// HoldUntil is set instead of Attempt if the delivery must wait until an earlier one has been sent.
 	HoldUntil time.Time

@@ -56,7 +56,7 @@ func alarmWaitsSince(d *state.Draft, w *state.Webhook, one *state.Delivery, s *A
 	case one.Test:
 		return time.Time{}
 	}
-	for message := range d.Deliveries.WithAlarmKey(w.ID) {
+	for message := range d.Deliveries.AboutAlarms(w.ID) {
 		if message.AttemptCount > 0 {
 			return w.AlarmWaitsSince
 		}
@@ -78,7 +78,7 @@ func trackAlarmDuringPause(d *state.Draft, old *state.Webhook) {
 // the webhook's filters.
 func receivesBrokenEvent(s *state.State, w *state.Webhook, e *model.Event) bool {
 	switch {
-	// A team's chat must not learn about the admin's webhooks.
+	// A chat that is limited to some groups is not told about the admin's broken webhooks.
 	case w.Format != "" && len(w.Groups) > 0 && e.Data.Group == "":
 		return false
 	case w.ID != e.Data.WebhookID:

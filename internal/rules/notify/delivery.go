@@ -67,7 +67,7 @@ func (r Rules) Recipients(d *state.Draft, e *model.Event, text json.RawMessage, 
 			return true
 		}
 		if !alarmKey.IsZero() {
-			d.SetAlarmKey(alarmKey)
+			d.SetAlarmOfEvent(alarmKey)
 			trackAlarmDuringPause(d, d.Webhooks.Get(id))
 		}
 		full := !r.makeRoomInQueue(d, id, order.Rank)
@@ -218,7 +218,7 @@ func ForgetWebhooks(d *state.Draft) {
 func ForgetEvents(d *state.Draft, limit int) {
 	events := quota.Limit{Resource: model.ResourceEvents, Most: limit}
 	bytes := quota.Limit{Resource: model.ResourceEventBytes, Most: byteBudget(limit)}
-	for cut := range quota.Trim(d, d.Events.History(), events, bytes) {
+	for cut := range quota.Trim(d, d.Events.ByAge(), events, bytes) {
 		if !detachUnsentFromJournal(d, cut.Record) {
 			return
 		}

@@ -189,7 +189,7 @@ func sendWithheld(d *state.Draft, w *state.WithheldEvent) {
 		text = delayedEndEvent(&d.State, w)
 	}
 	// This event omits the subscriptions whose alarm has begun again, so they will need another ending event.
-	if w.End && !w.OnlyTopics {
+	if w.End && !w.OnlyAlarmMessages {
 		markKnown(d, &e)
 	}
 	for i, id := range to {

@@ -10,7 +10,6 @@ import (
 
 // isEnd reports whether an event ends an orphan or an alarm. A receiver that was told of the beginning must also be
 // told of the end, so a silence only delays such an event, unless it has suppressed the beginning too.
-
 func isEnd(t model.EventType) bool {
 	alarm := AlarmOf(t)
 	return t == model.EventOrphanResolved || alarm != nil && t == alarm.Ended
@@ -20,8 +19,8 @@ func isEnd(t model.EventType) bool {
 // beginning was suppressed too, because messages count all of a group's failures. So one ending is kept for each alarm.
 func withholdEnd(d *state.Draft, w *state.WithheldEvent) {
 	w.End = true
-	w.OnlyTopics = wasNeverTold(d, w)
-	if !w.OnlyTopics || AlarmOf(w.Parsed.Type) != nil && !d.Withheld.HasSimilarEnd(w) {
+	w.OnlyAlarmMessages = wasNeverTold(d, w)
+	if !w.OnlyAlarmMessages || AlarmOf(w.Parsed.Type) != nil && !d.Withheld.HasSimilarEnd(w) {
 		d.PutWithheld(w)
 	}
 }
@@ -101,7 +100,7 @@ func delayedEndEvent(s *state.State, w *state.WithheldEvent) json.RawMessage {
 		return open
 	})
 	raisedAgain := s.PeerAlarms.Of(e.Data.Group, e.Data.InstanceID, alarm.Raised).Raised()
-	if w.OnlyTopics || len(ended) == 0 || raisedAgain {
+	if w.OnlyAlarmMessages || len(ended) == 0 || raisedAgain {
 		return nil
 	}
 	return withSubscriptions(w, ended)

@@ -51,8 +51,8 @@ func dismissExpired(d *state.Draft, name string) {
 }
 
 // flagIdleLastOfGroup sets LastOfGroup if an idle peer has crashed, and its group has no healthy peer left. Such a
-// peer, for example a standby, leaves no orphan whose dismissal would set the flag. Call it after the peer has
-// departed.
+// peer, for example a standby, leaves no orphan whose dismissal would set the flag. It applies only to a watched worker
+// whose workload sets dismiss_after and declares no subscriptions. Call it after the peer has departed.
 func flagIdleLastOfGroup(d *state.Draft, p *state.Peer) {
 	if d.Workloads.Of(p.Group).DismissAfter == 0 || !p.IsWatched() || len(p.Episode.Orphans) > 0 ||
 		!p.TimedOut() && !p.AnnouncedFailure() ||

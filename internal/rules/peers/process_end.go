@@ -18,8 +18,8 @@ import (
 //	is replaced under its id without a notification                   crashed
 //	is heard again after its timeout                                  come back
 
-// putPeer writes a peer's record, and updates the run history, the crash streaks and the rollout if its process has
-// ended.
+// putPeer writes a peer's record, and records the runs that the change starts or ends. If the process has ended, it
+// also updates the crash streaks and the rollout.
 func putPeer(d *state.Draft, p *state.Peer) {
 	trackProcessEnd(d, d.Peers.Get(p.Name()), p)
 	d.PutPeer(p)

@@ -140,7 +140,7 @@ func whyNotWanted(d *state.Draft, former *state.Peer, sub string) model.Resoluti
 // wasMember reports whether a subscription without a placement is a member that was removed on purpose. It is false for
 // a member that a restore has lost, which has no runs, so that its orphan alerts the operator.
 func wasMember(s *state.State, group, sub string) bool {
-	removed := s.Formers.Of(state.Name(group, sub), model.LostByRemoval) != nil
+	removed := s.FormerValues.Of(state.Name(group, sub), model.LostByRemoval) != nil
 	return s.InOpenRange(group, sub) && (removed || len(s.Runs.Of(group, sub)) > 0)
 }
 

@@ -30,7 +30,7 @@ func (r Rules) ForgetDeparted(d *state.Draft) {
 func ForgetEpisodes(d *state.Draft) {
 	episodes := quota.Limit{Resource: model.ResourceEpisodes, Most: keptEpisodes}
 	orphans := quota.Limit{Resource: model.ResourcePastOrphans, Most: keptOrphans}
-	for cut := range quota.Trim(d, d.Past.History(), episodes, orphans) {
+	for cut := range quota.Trim(d, d.Past.ByAge(), episodes, orphans) {
 		d.ForgetPast(cut.Record)
 	}
 }
@@ -163,7 +163,7 @@ const keptRuns = 200_000
 // ForgetRuns deletes superseded records of watched runs, and the oldest while there are more than keptRuns runs.
 func ForgetRuns(d *state.Draft) {
 	limit := quota.Limit{Resource: model.ResourceWatchedRuns, Most: keptRuns}
-	for cut := range quota.Trim(d, d.WatchedRuns.History(), limit) {
+	for cut := range quota.Trim(d, d.WatchedRuns.ByAge(), limit) {
 		d.ForgetWatchedRuns(cut)
 	}
 	for name := range state.WhileRoom(d, d.DirtyWatchedRuns()) {

@@ -8,8 +8,9 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// A stall ends only when a report shows progress, and a restart is not progress. So a stall outlives its run until the
-// next run advances or stalls too, or until the subscription is paused, removed or unserved.
+// A stall ends when a report no longer shows it, because the position has advanced or the backlog is gone. A restart
+// alone does not end it. So a stall outlives its run until the next run advances or stalls too, or until the
+// subscription is paused, removed or unserved.
 
 // StandsStill reports whether a subscription has a backlog, and has not advanced from the given position.
 func StandsStill(w model.Work, position int64) bool {

@@ -33,7 +33,7 @@ func balance(d *state.Draft, group string, immovable map[string]bool) {
 	}
 }
 
-// recordSetback makes rebalancing avoid a worker for longer, if a run that was moved there only to improve the spread
+// recordSetback makes rebalancing avoid a worker for longer, if a run that was moved there for balance or to make room
 // has failed.
 func (o *placementUpdate) recordSetback(run *state.Run, reason state.Reason) {
 	old := o.peer(run.ID)

@@ -20,8 +20,8 @@ import (
 //	restore   the newest that the replaced store or a worker had: see former_restore.go
 //	rollout   the one that the last new version has started from
 
-// maxFormers limits how many previous checkpoint values a group keeps.
-const maxFormers = 2 * maxNames
+// maxFormerCheckpoints limits how many previous checkpoint values a group keeps.
+const maxFormerCheckpoints = 2 * maxNames
 
 func formerOf(c *state.Checkpoint, cause model.FormerCause) *state.FormerCheckpoint {
 	return &state.FormerCheckpoint{
@@ -38,7 +38,7 @@ func archiveCheckpoint(d *state.Draft, f *state.FormerCheckpoint) {
 // addFormer keeps a replaced checkpoint, whose LostAt must be set, so that an operator can restore it. If one with
 // the same cause exists, the older of the two moves to the list for `--undo --earlier`.
 func addFormer(d *state.Draft, f *state.FormerCheckpoint) {
-	old := d.Formers.Of(state.Name(f.Group, f.Subscription), f.Cause)
+	old := d.FormerValues.Of(state.Name(f.Group, f.Subscription), f.Cause)
 	if f.Earlier || old != nil && old.LostAt.After(f.LostAt) {
 		archiveSuperseded(d, *f)
 		return
@@ -56,7 +56,7 @@ func addFormer(d *state.Draft, f *state.FormerCheckpoint) {
 
 func putFormer(d *state.Draft, f *state.FormerCheckpoint) {
 	d.PutFormer(f)
-	if t := d.FormerTable(f.Earlier); t.In(f.Group).Len > maxFormers {
+	if t := d.FormerTable(f.Earlier); t.In(f.Group).Len > maxFormerCheckpoints {
 		d.DeleteFormer(t.Oldest(f.Group))
 	}
 }
@@ -68,7 +68,7 @@ func archiveRemovedCheckpoint(d *state.Draft, name string) {
 	f := formerOf(c, model.LostByRemoval)
 	f.Pause = cmp.Or(d.Placements.Get(name), &state.Placement{}).Pause
 	isEmpty := f.Checkpoint == model.Checkpoint{} && f.Pause == nil
-	if earlier := d.Formers.Get(f.Name()); !isEmpty && (f.Value != "" || earlier == nil || earlier.Value == "") {
+	if earlier := d.FormerValues.Get(f.Name()); !isEmpty && (f.Value != "" || earlier == nil || earlier.Value == "") {
 		archiveCheckpoint(d, f)
 	}
 	d.PutCheckpoint(name, nil)
@@ -76,7 +76,7 @@ func archiveRemovedCheckpoint(d *state.Draft, name string) {
 
 // restoreRemovedCheckpoint restores the checkpoint and the pause of a member that is added again within keep_removed.
 func restoreRemovedCheckpoint(d *state.Draft, name string) {
-	f := d.Formers.Of(name, model.LostByRemoval)
+	f := d.FormerValues.Of(name, model.LostByRemoval)
 	if f == nil || f.PassedOver {
 		return
 	}
@@ -154,13 +154,13 @@ func (r Rules) Undo(
 	return changed, nil, nil
 }
 
-// ForgetFormers deletes the previous checkpoint values that have expired, and the oldest ones of a group that is short
-// of memory.
-func (r Rules) ForgetFormers(d *state.Draft) {
-	if d.Formers.Len()+d.EarlierFormers.Len() == 0 {
+// ForgetFormerCheckpoints deletes the previous checkpoint values that have expired, and the oldest ones of a group that
+// is short of memory.
+func (r Rules) ForgetFormerCheckpoints(d *state.Draft) {
+	if d.FormerValues.Len()+d.EarlierFormerValues.Len() == 0 {
 		return
 	}
-	for _, t := range []*state.FormerCheckpoints{&d.Formers, &d.EarlierFormers} {
+	for _, t := range []*state.FormerCheckpoints{&d.FormerValues, &d.EarlierFormerValues} {
 		for f := range state.WhileRoom(d, t.LostBy(d.Now.Add(-model.FormerKeptFor))) {
 			d.DeleteFormer(f)
 		}

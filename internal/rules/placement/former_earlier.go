@@ -27,12 +27,12 @@ func archiveSuperseded(d *state.Draft, f state.FormerCheckpoint) {
 		d.DeleteFormer(outdated)
 	}
 	// All writes of one ledger entry have the same time, but the keys must differ.
-	for d.EarlierFormers.Get(f.Name()) != nil {
+	for d.EarlierFormerValues.Get(f.Name()) != nil {
 		f.LostAt = f.LostAt.Add(time.Nanosecond)
 	}
 	putFormer(d, &f)
 	var all []*state.FormerCheckpoint
-	for _, earlier := range d.EarlierFormers.All(f.Group, f.Subscription, string(f.Cause)) {
+	for _, earlier := range d.EarlierFormerValues.All(f.Group, f.Subscription, string(f.Cause)) {
 		all = append(all, earlier)
 	}
 	if len(all) > maxEarlier {
@@ -53,7 +53,7 @@ func leastUseful(oldestFirst []*state.FormerCheckpoint) *state.FormerCheckpoint 
 // importFormer stores a previous checkpoint value from another store, unless this store has it already. It skips values
 // that were kept for a rollout, because this store does not know that rollout.
 func importFormer(d *state.Draft, f state.FormerCheckpoint) {
-	for known := range d.AllFormers(f.Group, f.Subscription) {
+	for known := range d.AllFormerCheckpoints(f.Group, f.Subscription) {
 		if known.Cause == f.Cause && known.Value == f.Value && known.LostAt.Sub(f.LostAt).Abs() < time.Second {
 			return
 		}

@@ -26,7 +26,7 @@ func KeepReplaced(backup, replaced map[string][]byte, now time.Time) map[string]
 	old := state.ReadCheckpoints(replaced)
 	d := &state.Draft{State: state.ReadCheckpoints(backup)}
 	d.Open(now)
-	for f := range old.AllFormers() {
+	for f := range old.AllFormerCheckpoints() {
 		kept := *f
 		// Do not restore it automatically, which would skip work if the users' own data was rolled back too.
 		kept.PassedOver = true
@@ -56,7 +56,7 @@ func carryOverRewinds(d *state.Draft, old *state.State) map[string]bool {
 	offered := map[string]bool{}
 	for _, a := range old.CheckpointAlarms.All() {
 		name := state.Name(a.Group, a.Subscription)
-		f := old.Formers.Of(name, model.LostByRestore)
+		f := old.FormerValues.Of(name, model.LostByRestore)
 		if a.Kind != model.EventSubscriptionRewound || f == nil {
 			continue
 		}
@@ -70,9 +70,9 @@ func carryOverRewinds(d *state.Draft, old *state.State) map[string]bool {
 	return offered
 }
 
-// setAsideValueOfRun returns the superseded checkpoint value that a restore has kept for the same run as f, or nil.
+// setAsideValueOfRun returns the set-aside checkpoint value that a restore has kept for the same run as f, or nil.
 func setAsideValueOfRun(s *state.State, f *state.FormerCheckpoint) *state.FormerCheckpoint {
-	for _, earlier := range s.EarlierFormers.All(f.Group, f.Subscription, string(f.Cause)) {
+	for _, earlier := range s.EarlierFormerValues.All(f.Group, f.Subscription, string(f.Cause)) {
 		if f.Cause == model.LostByRestore && f.Token != 0 && earlier.Token == f.Token {
 			return earlier
 		}
@@ -96,7 +96,7 @@ func keepIfRestored(d *state.Draft, who model.Saver, s *model.Save) {
 		SavedBy: who.InstanceID, Checkpoint: model.Checkpoint{Value: model.CheckpointValue(*s.JSON)},
 	}
 	stored := cmp.Or(d.Checkpoints.LookUp(f.Group, f.Subscription), &state.Checkpoint{})
-	old := cmp.Or(d.Formers.Get(f.Name()), &state.FormerCheckpoint{})
+	old := cmp.Or(d.FormerValues.Get(f.Name()), &state.FormerCheckpoint{})
 	backupIsNewer := token < stored.Token && stored.Token <= void
 	cameLate := token < old.Token || token == old.Token && 0 < f.Sequence && f.Sequence <= old.Sequence
 	if f.Value == stored.Value || backupIsNewer || cameLate {

@@ -53,7 +53,7 @@ func TestKeepReplaced(t *testing.T) {
 			records = backup
 			s := state.ReadCheckpoints(records)
 			values := map[bool][]string{}
-			for f := range s.AllFormers() {
+			for f := range s.AllFormerCheckpoints() {
 				values[f.Earlier] = append(values[f.Earlier], f.Value)
 			}
 			assert.Equal(t, c.offered, strings.Join(values[false], " "), name)

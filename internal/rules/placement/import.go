@@ -79,9 +79,9 @@ func (r Rules) importOne(d *state.Draft, group string, e *state.ExportedSubscrip
 	return r.replaceProgress(d, k, e.Checkpoint, e.Step, model.LostByOperator)
 }
 
-// ImportFormers stores the previous checkpoint values of an export, and returns those that did not fit into the ledger
-// entry.
-func (r Rules) ImportFormers(
+// ImportFormerCheckpoints stores the previous checkpoint values of an export, and returns those that did not fit into
+// the ledger entry.
+func (r Rules) ImportFormerCheckpoints(
 	d *state.Draft, group string, all []state.FormerCheckpoint,
 ) (rest []state.FormerCheckpoint, _ error) {
 	if err := quota.AdmitMemory(&d.State, r.Config, group); err != nil {

@@ -8,7 +8,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// judgeVersion decides whether the newest failed run counts against the new version of the group's rollout.
+// judgeVersion decides whether the newest failed or crashed run counts against the new version of the group's rollout.
 func (o *placementUpdate) judgeVersion(untestedConfig bool) {
 	r := o.d.Rollouts.Current(o.Group)
 	// A config that has never worked says nothing about the version.
@@ -85,8 +85,8 @@ func (o *placementUpdate) tryNewVersion() {
 	}
 }
 
-// releaseProbe lets the other failed subscriptions retry the new version once the probe, which retried first, has
-// recovered.
+// releaseProbe lets the other failed subscriptions retry the new version once the failures of the probe, which retried
+// first, no longer count against that version.
 func releaseProbe(d *state.Draft, group string) {
 	old := d.Rollouts.Current(group)
 	if old == nil || old.Probe == "" || d.Probe(old) != nil {

@@ -75,7 +75,7 @@ func ForgetRuns(d *state.Draft) {
 		return
 	}
 	limit := quota.Limit{Resource: model.ResourceRuns, Most: keptRuns - len(d.EndedRuns())}
-	for cut := range quota.Trim(d, d.Runs.History(), limit) {
+	for cut := range quota.Trim(d, d.Runs.ByAge(), limit) {
 		d.ForgetRuns(cut)
 	}
 	for name := range state.WhileRoom(d, d.DirtyRuns()) {

@@ -22,7 +22,7 @@ func runsElsewhere(s *state.State, x *state.Placement, p *state.Peer) bool {
 }
 
 // workerToAdopt finds an owner for a subscription that is already running without one. If exactly one worker runs it,
-// and that worker qualifies, adopter returns the worker. Otherwise it returns nil.
+// and that worker qualifies, it returns the worker. Otherwise it returns nil.
 func workerToAdopt(s *state.State, now time.Time, x *state.Placement, runners []*state.Peer) *state.Peer {
 	mustWait := x.Pause != nil || x.Resting || (now.Before(x.NotBefore) && !x.AwaitsReturn)
 	if len(runners) != 1 || mustWait || takeover.HeldByClaim(s, x.Name()) || !choice.MayKeep(s, runners[0], x) {

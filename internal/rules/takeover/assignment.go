@@ -8,7 +8,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// IgnoresAssignments reports whether a peer ignores assignments, because it is a placed worker.
+// IgnoresAssignments reports whether a peer ignores assignments, because it is a placed worker in a group where the
+// service places work.
 func IgnoresAssignments(s *state.State, k model.PeerKey) bool {
 	return s.Peers.Get(state.PeerName(k)).Placed() && !s.Workloads.Of(k.Group).WatchOnly
 }
