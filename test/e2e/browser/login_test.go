@@ -65,7 +65,7 @@ func TestPeopleLogInAndOutAndSeeWhatTheyMayDo(t *testing.T) {
 		b.open(s.url("/actions/drain?peer=default%2Fworker-1"))
 		b.says("h1", "Your token does not allow this")
 		b.open(s.url("/docs"))
-		b.says("main", "Report that a peer is alive")
+		b.says("main", "Send a heartbeat")
 
 		b.open(s.url("/"))
 		b.click(".account button")
