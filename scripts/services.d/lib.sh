@@ -62,6 +62,10 @@ signal_node() { ! alive "$1" || kill "-$2" "$(cat "$dir/$1/pid")" 2>/dev/null ||
 
 dead() { ! alive "$1"; }
 
+# serves_or_died N ends the wait for a booting node. It cannot use `alive`, because a start script calls exec, and a
+# process has neither a command line nor an environment during that call.
+serves_or_died() { serves "$1" || ! kill -0 "$(cat "$dir/$1/pid")" 2>/dev/null; }
+
 kill_node() {
 	touch "$dir/$1/out"
 	local pid

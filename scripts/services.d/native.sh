@@ -25,8 +25,6 @@ start() {
 	echo $! >"$dir/$1/pid"
 }
 
-serves_or_died() { serves "$1" || ! kill -0 "$(cat "$dir/$1/pid")" 2>/dev/null; }
-
 wait_node() {
 	until_true 120 serves_or_died "$1" && serves "$1" && return
 	echo "$engine node $1 does not serve; the end of its log:" >&2
