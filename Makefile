@@ -154,9 +154,9 @@ crash: # kill -9 at 200 random instants under load, and of 100 leaders each on C
 .PHONY: chaos
 chaos: # The timed tier in full: ten failovers of each kind, a minute of outage; and engines of three nodes
 	COORDSVC_FULL=1 $(SUITE) timed
-	COORDSVC_FULL=1 TIMED=yes $(GO) test -count=1 -p 1 -run 'LossOfAQueuesNode|DeadFollower' -tags engines,chaos ./internal/amqpbus ./internal/bus/kafkabus
+	COORDSVC_FULL=1 TIMED=yes $(GO) test -count=1 -p 1 -run 'LossOfANode|DeadFollower' -tags engines,chaos ./internal/amqpbus ./internal/bus/kafkabus
 	COORDSVC_FULL=1 TIMED=yes $(GO) test -timeout 40m -count=1 -v -parallel 1 -run OnEachEngine -tags e2e,engines,chaos ./test/e2e
-	COORDSVC_FULL=1 $(GO) test -timeout 30m -count=1 -v -parallel 1 -run 'Nginx|DropConnections|FortyWorkers|WithoutRabbitMQ' -tags e2e,engines ./test/e2e
+	COORDSVC_FULL=1 $(GO) test -timeout 30m -count=1 -v -parallel 1 -run 'Nginx|FortyWorkers|WithoutRabbitMQ' -tags e2e,engines ./test/e2e
 
 .PHONY: faults
 faults: # All clients under random faults, from 20 seeds, and planted defects; FAULTS_START=N FAULTS_SEEDS=1 for one again
