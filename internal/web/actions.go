@@ -251,7 +251,9 @@ func (f *form) renderConfirmation(status int, q *confirmation, title, text strin
 	)
 	q.Blocked = cmp.Or(q.Blocked, q.noChangeMessage)
 	for i := range q.Fields {
-		q.Fields[i].Value = cmp.Or(f.values.Get(q.Fields[i].Name), q.Fields[i].Value)
+		if field := &q.Fields[i]; f.values.Has(field.Name) {
+			field.Value = f.values.Get(field.Name)
+		}
 	}
 	if q.count > typedAbove {
 		q.Fields = append(

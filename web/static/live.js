@@ -196,9 +196,10 @@
     return false;
   };
 
-  // Fields left empty say nothing in the address.
+  // Empty fields stay out of the address. An action's form sends them, because clearing a field is a change.
   document.addEventListener("htmx:configRequest", (e) => {
     e.detail.asked = Date.now();
+    if (e.detail.verb !== "get") return;
     const form = e.detail.formData;
     for (const name of [...form.keys()]) {
       if (form.get(name) === "") form.delete(name);

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/chromedp/chromedp"
+	"github.com/chromedp/chromedp/kb"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 )
@@ -175,6 +176,26 @@ func TestAWebhookIsTestedRotatedSwitchedAndRetried(t *testing.T) {
 		b.confirm("Deliver webhook.test again?")
 		b.says("#result", "The delivery is due now")
 		require.Eventually(t, func() bool { return calls.Load() > before }, patience, 20*time.Millisecond)
+	})
+}
+
+func TestAClearedFieldOfAWebhookIsSaved(t *testing.T) {
+	t.Parallel()
+	withAndWithoutScript(t, func(t *testing.T, s *coordsvc, b *tab) {
+		id, _ := s.register("http://127.0.0.1:9/")
+		groupsAfter := func(keys string) []string {
+			b.open(s.url("/webhooks/" + id))
+			b.click(`#part-endpoint a[href*="/actions/edit"]`)
+			b.says("#h-confirm", "Edit")
+			b.do(chromedp.Focus(chromedp.CSS(`form.asked input[name="groups"]`)), chromedp.KeyEvent(kb.End+keys))
+			b.confirm("Edit")
+			b.says("#result", "The webhook is saved")
+			var saved struct{ Groups []string }
+			s.get("/v1/webhooks/"+id, &saved)
+			return saved.Groups
+		}
+		assert.Equal(t, []string{"g"}, groupsAfter("g"))
+		assert.Empty(t, groupsAfter(kb.Backspace))
 	})
 }
 
