@@ -4,6 +4,7 @@ package e2e
 
 import (
 	"net/http"
+	"net/url"
 	"os"
 	"os/exec"
 	"slices"
@@ -14,10 +15,12 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/coordsvc/coordsvc/test/loopback"
 	"github.com/coordsvc/coordsvc/test/program"
 )
 
-// The worker of the guide, which speaks to RabbitMQ only, beats, takes an assignment, and drains on SIGTERM.
+// The worker of the guide, which speaks to RabbitMQ only, beats, takes an assignment, and drains on SIGTERM,
+// even if its connection breaks at that moment.
 func TestTheWorkerOfTheGuideToRabbitMQLivesADay(t *testing.T) {
 	t.Parallel()
 	rabbit := rabbitMQOf(t)
@@ -25,7 +28,11 @@ func TestTheWorkerOfTheGuideToRabbitMQLivesADay(t *testing.T) {
 	s := c.replicas[0]
 	python := program.SystemPython(t, "pika")
 	cmd := exec.CommandContext(t.Context(), python, "../../deploy/examples/python/rabbitmq_worker.py")
-	cmd.Env = append(os.Environ(), "AMQP_URL="+rabbit.URL(1), "EXCHANGE="+c.name)
+	broker, err := url.Parse(rabbit.URL(1))
+	require.NoError(t, err)
+	proxy := loopback.NewProxy(t, broker.Host)
+	broker.Host = proxy.Addr()
+	cmd.Env = append(os.Environ(), "AMQP_URL="+broker.String(), "EXCHANGE="+c.name)
 	var said strings.Builder
 	cmd.Stdout, cmd.Stderr = &said, &said
 	require.NoError(t, cmd.Start())
@@ -44,7 +51,10 @@ func TestTheWorkerOfTheGuideToRabbitMQLivesADay(t *testing.T) {
 		serves, _ := peer()["subscriptions"].([]any)
 		return slices.Equal(serves, []any{"invoices", "returns"})
 	})
+	require.NoError(t, cmd.Process.Signal(syscall.SIGSTOP))
+	proxy.Reset()
 	require.NoError(t, cmd.Process.Signal(syscall.SIGTERM))
+	require.NoError(t, cmd.Process.Signal(syscall.SIGCONT))
 	require.NoError(t, cmd.Wait(), said.String())
 	eventually(t, "it has finished early", func() bool { return peer()["status"] == "terminated" })
 	assert.Equal(t, "graceful", shutdownOf(t, peer())["intent"])

@@ -5,6 +5,7 @@ import json
 import os
 import signal
 import threading
+import time
 import uuid
 
 import pika
@@ -80,8 +81,12 @@ def live():
 
 
 if __name__ == "__main__":
-    while not stopping.is_set():
+    tries_after_sigterm = 3  # the shutdown must arrive even if the connection breaks just then
+    while tries_after_sigterm > 0:
         try:
             live()
+            break
         except pika.exceptions.AMQPError:
-            stopping.wait(2)  # the broker is down; the work continues
+            if stopping.is_set():
+                tries_after_sigterm -= 1
+            time.sleep(2)  # the broker is down; the work continues
