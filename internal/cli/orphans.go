@@ -126,14 +126,31 @@ func printOrphans(client *clientFlags, all []orphan) error {
 		"GROUP", "SUBSCRIPTION", "WORKER", "CAUSE", instant.heading("SINCE"), whole.heading("ID"),
 		remark.heading("NOTE"),
 	}}
-	for i := range all {
-		o := &all[i].value
+	listed := all
+	if client.streams.terminal() != nil {
+		listed = withoutWorkerFirst(all)
+	}
+	for i := range listed {
+		o := &listed[i].value
 		rows = append(rows, []any{
 			o.Group, o.Subscription, o.InstanceID, o.Cause, timestamp(&o.OpenedAt), o.ID, orphanNote(o),
 		})
 	}
 	client.printf("%s", rows)
 	return client.printJSON(map[string]any{"items": all})
+}
+
+// withoutWorkerFirst puts the orphans whose work has stopped before those that are handing over or resolved.
+func withoutWorkerFirst(all []orphan) []orphan {
+	var stopped, others []orphan
+	for i := range all {
+		if o := &all[i].value; o.Cause != "draining" && o.Resolution == nil {
+			stopped = append(stopped, all[i])
+		} else {
+			others = append(others, all[i])
+		}
+	}
+	return append(stopped, others...)
 }
 
 func orphanNote(o *rest.Orphan) string {

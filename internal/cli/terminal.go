@@ -235,10 +235,12 @@ func troubleFirst(rows table) table {
 		switch state := cellText(row[i]); state {
 		case "down":
 			return -1
+		case "waiting", "missing": // ahead of the other yellow states, in which the work still runs or is meant to rest
+			return 1
 		case "terminated":
-			return 3
+			return 4
 		default:
-			return slices.Index([]string{red, yellow, green}, cmp.Or(colourOf(state), green))
+			return map[string]int{red: 0, yellow: 2, green: 3}[cmp.Or(colourOf(state), green)]
 		}
 	}
 	sorted := slices.Clone(rows)

@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/assert"
+
+	"github.com/coordsvc/coordsvc/client/rest"
 )
 
 func TestTerminalRender_FitsTheWidthAndLosesNoFact(t *testing.T) {
@@ -96,4 +98,16 @@ func TestJoinLines_UnquotesOnlyTextThatIsHarmlessWithoutItsLineBreaks(t *testing
 	} {
 		assert.Equal(t, want, joinLines("failed: "+printable(text)))
 	}
+}
+
+func TestTroubleFirst_PutsWorkThatWaitsAheadOfHandovers(t *testing.T) {
+	heading := []any{state.heading("STATE")}
+	assert.Equal(t, table{heading, {"failing"}, {"waiting"}, {"stopping"}, {"served"}},
+		troubleFirst(table{heading, {"served"}, {"stopping"}, {"waiting"}, {"failing"}}))
+}
+
+func TestWithoutWorkerFirst_PutsDrainsLast(t *testing.T) {
+	draining := orphan{value: rest.Orphan{Cause: "draining"}}
+	terminated := orphan{value: rest.Orphan{Cause: "terminated"}}
+	assert.Equal(t, []orphan{terminated, draining}, withoutWorkerFirst([]orphan{draining, terminated}))
 }

@@ -131,7 +131,7 @@ func webhookTable(all ...decoded[rest.Webhook]) table {
 			note = strings.TrimPrefix(note+"; paused by Retry-After until "+timestamp(w.PausedUntil), "; ")
 		}
 		if w.BrokenSince != nil {
-			note += "; broken, so alarms don't arrive"
+			note = strings.TrimPrefix(note+"; broken, so alarms don't arrive", "; ")
 		}
 		rows = append(rows, []any{
 			w.ID, w.URL, textOr(w.Format, ""), strings.Join(w.EventTypes, ","), orAll(w.Groups), w.Counts.Pending,

@@ -22,10 +22,14 @@ func workloadSetCommand(s *streams) *cobra.Command {
 		Args: cobra.MinimumNArgs(2),
 		Long: `Change some settings of a group's workload, and keep the others and its subscriptions. A group without a
 workload gets one. KEY= restores a setting's default, and workload apply --help lists the settings.
-If you keep the workload in a file, add the setting there too, because apply replaces all settings.`,
+If you keep the workload in a file, add the setting there too, because apply replaces all settings.
+The command reads the workload and then replaces it, so it can undo a change that is made at the same moment.`,
 		Example: "  coordsvc workload set images shared_subscriptions=true heartbeat_timeout=1m",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			group := args[0]
+			if _, err := readAssignments(args[:1]); err == nil {
+				return usageError("name the group before %s", group)
+			}
 			changes, err := readAssignments(args[1:])
 			if err != nil {
 				return err

@@ -22,6 +22,12 @@ func TestWorkloadSet_KeepsTheOtherSettings(t *testing.T) {
 	assert.Contains(t, errOut, "the service is too old", "its response lacks the new settings")
 }
 
+func TestWorkloadSet_RefusesASettingInPlaceOfTheGroup(t *testing.T) {
+	code, _, errOut := execute(t, nil, "workload", "set", "alert_after=6m", "stuck_after=2m")
+	assert.Equal(t, exitUsage, code)
+	assert.Contains(t, errOut, "name the group before alert_after=6m")
+}
+
 func TestReadAssignments_NamesTheMistake(t *testing.T) {
 	for arg, want := range map[string]string{
 		"alert_after":                "is not KEY=VALUE",

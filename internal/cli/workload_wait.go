@@ -112,8 +112,8 @@ func (w *rolloutWait) look(ctx context.Context) error {
 	case r.Verdict == "failing":
 		return &exitError{exitRolloutFails, fmt.Errorf("%s is failing%s", w.version, w.causes(ctx, judged.Failing))}
 	case j != nil && j.Verdict == "complete":
-		return pending("%s, but the wait also needs the idle workers of other versions to stop (%d left); "+
-			"pass --allow-idle if they stay", printable(j.Summary), j.OldWorkers)
+		return pending("%s, but without --allow-idle the wait also needs the idle workers of other versions to "+
+			"stop, and %d remained", printable(j.Summary), j.OldWorkers)
 	case j != nil && j.Verdict == "failing":
 		return w.crashLoop(errors.New(printable(j.Summary)))
 	case j != nil:

@@ -63,7 +63,7 @@ func TestWorkloadWait_PrintsTheJudgementOfWatchedWork(t *testing.T) {
 		says                    string
 	}{
 		{"progressing", "failing", "--fail-fast", 6, "SUMMARY"},
-		{"progressing", "complete", "--wait-timeout=1s", 5, "SUMMARY.*idle workers.*3 left.*--allow-idle"},
+		{"progressing", "complete", "--wait-timeout=1s", 5, "SUMMARY.*--allow-idle.*idle workers.*3 remained after 1s"},
 		{"progressing", "complete", "--allow-idle", 0, "v2 is complete"},
 		{"complete", "complete", "--fail-fast", 0, "complete before the wait began.* started 2h ago"},
 	} {
