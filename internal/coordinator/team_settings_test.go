@@ -158,3 +158,41 @@ func TestOfGroup_SaysWhoLeftHowAndWhen(t *testing.T) {
 		})
 	}
 }
+
+func TestOfGroup_ACrashLoopDoesNotHideAnotherLoss(t *testing.T) {
+	withChoosers(t, func(c *choosers) {
+		c.start("steady", "v1", "pay")
+		for i := range 30 {
+			if i == 10 {
+				delete(c.running, "steady")
+			}
+			c.crash("loop", "x")
+		}
+		assert.Regexp(c.t, "^degraded: 2 subscriptions are without a worker or in a crash loop: "+
+			`steady \(version v1\) stopped sending heartbeats 61 s ago, and no worker has taken over; .*crash`,
+			c.health())
+	})
+}
+
+func TestOfGroup_NamesAllLostConsumersOfOneQueue(t *testing.T) {
+	for _, apart := range []int{0, 2} {
+		withChoosers(t, func(c *choosers) {
+			c.set(model.TeamSettings{Shared: true})
+			ids := []string{"p0", "p1", "p2"}
+			for _, id := range ids {
+				c.start(id, "v1", "queue")
+				c.running[id].Labels["node"] = "n1"
+			}
+			c.start("earlier", "v1", "queue")
+			c.live(2)
+			delete(c.running, "earlier")
+			c.live(20)
+			for _, id := range ids {
+				delete(c.running, id)
+				c.live(apart)
+			}
+			c.live(60)
+			assert.Contains(c.t, c.health(), "like 2 more workers (all with node=n1)", "%d s apart", apart)
+		})
+	}
+}

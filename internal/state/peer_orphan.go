@@ -178,7 +178,7 @@ func (s *State) indexAssignment(_ string, old, a *Assignment) {
 // indexTakeover updates the index of orphans after a subscription's claim or assignments changed.
 func (s *State) indexTakeover(group, sub string) {
 	allTakeoverFlags := []string{flags(false, false), flags(false, true), flags(true, false), flags(true, true)}
-	for p := range s.Peers.withOrphanOf(group, sub) {
+	for p := range s.Peers.WithOrphanOf(group, sub) {
 		i := p.Episode.index(sub)
 		o := p.episodeRef().withOrphan(i)
 		if o.State == model.OrphanResolved { // resolved orphans sort last

@@ -114,8 +114,9 @@ func (t *Peers) IsClaimable(group, subscription, id string) bool {
 	return strings.HasPrefix(newest, rankOpen+SortKey(id)+sep) && !strings.HasPrefix(next, rankDelayed)
 }
 
-// withOrphanOf yields all peers that have an orphan of a subscription, in the order in which OrphanOwner prefers them.
-func (t *Peers) withOrphanOf(group, subscription string) iter.Seq[*Peer] {
+// WithOrphanOf yields all peers that have an orphan of a subscription, in the order in which OrphanOwner prefers them.
+// Resolved orphans come last, the newest first.
+func (t *Peers) WithOrphanOf(group, subscription string) iter.Seq[*Peer] {
 	return func(yield func(*Peer) bool) {
 		for key := range t.Span(t.byOrphan, subscription).InGroup(group).From("") {
 			_, ranked, _ := strings.Cut(key, sep)

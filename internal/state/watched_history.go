@@ -112,7 +112,7 @@ func (s *State) WatchedSetsOf(group, sub string) (sets []RunSet) {
 
 func (t *Peers) mayRunWatched(group, sub string) []*Peer {
 	runners := t.Serving(group, sub).First(RunsKept)
-	for p := range t.withOrphanOf(group, sub) {
+	for p := range t.WithOrphanOf(group, sub) {
 		if len(runners) == RunsKept {
 			break
 		}

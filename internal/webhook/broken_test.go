@@ -106,6 +106,18 @@ func TestAnnounceBrokenWebhooks_TellsTheOtherChatsAfterTwoMinutes(t *testing.T) 
 	})
 }
 
+func TestAnnounceBrokenWebhooks_NamesTheNewest(t *testing.T) {
+	t.Parallel()
+	withOffice(t, func(t *testing.T, o *office) {
+		o.add("archived", http.StatusGone, Registration{Format: "slack"})
+		later := o.add("deleted", http.StatusNotFound, Registration{Format: "slack"})
+		o.add("other", 0, Registration{Format: "slack"})
+		o.declare("g", "s")
+		o.after(time.Minute, "other")
+		assert.Contains(t, strings.Join(o.after(state.BrokenAfter, "other"), ""), later.ID)
+	})
+}
+
 func TestCanWarnPeople_ThePingsStopIfEveryWebhookForPeopleIsBroken(t *testing.T) {
 	t.Parallel()
 	const template = `{"text": "{{text}}"}`

@@ -277,3 +277,15 @@ func TestCheckFormat_NamesTheMistake(t *testing.T) {
 		assert.ErrorContains(t, err, want)
 	}
 }
+
+func TestDescribeOrphans_UsesTheDashboardsWords(t *testing.T) {
+	both := []string{"a", "b"}
+	for want, d := range map[string]model.EventData{
+		"a in g is handing over.":         {Cause: model.StatusDraining, Uncovered: both[:1]},
+		"a, b in g are without a worker.": {Cause: model.StatusStale, Uncovered: both},
+		"a, b in g have other workers.":   {Cause: model.StatusStale},
+	} {
+		d.Group, d.Subscriptions = "g", both
+		assert.Equal(t, want, describeOrphans(&d))
+	}
+}

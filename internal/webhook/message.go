@@ -159,7 +159,7 @@ func describeEvent(e *model.Event) (sentence, cause string) {
 	case model.EventRunFailed:
 		return subject(d, string(d.End)+" on "+peer+".", ""), clip(d.Detail, maxMessageDetail)
 	case model.EventOrphanDetected, model.EventOrphanEscalated:
-		return subject(d, "needs a new owner.", "need a new owner."), fmt.Sprintf("%s is %s.", peer, d.Cause)
+		return describeOrphans(d), fmt.Sprintf("%s is %s.", peer, d.Cause)
 	case model.EventWebhookTest:
 		return "This is a test from coordsvc.", ""
 	}
@@ -169,6 +169,18 @@ func describeEvent(e *model.Event) (sentence, cause string) {
 		" ",
 	)
 	return strings.TrimSuffix(string(e.Type)+": "+about, ": ") + ".", clip(d.Reason, maxMessageDetail)
+}
+
+// describeOrphans names the state of the subscriptions that a worker has left, or is leaving.
+func describeOrphans(d *model.EventData) string {
+	if len(d.Uncovered) == 0 {
+		return subject(d, "has other workers.", "have other workers.")
+	}
+	word := model.WordWithoutWorker
+	if d.Cause == model.StatusDraining {
+		word = model.WordHandingOver
+	}
+	return subject(&model.EventData{Group: d.Group, Subscriptions: d.Uncovered}, "is "+word+".", "are "+word+".")
 }
 
 // subject builds a sentence about an event's subscriptions and their group. It ends with one or many, depending on

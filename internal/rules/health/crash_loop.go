@@ -14,6 +14,7 @@ import (
 func (t *Problem) describeCrashLoops(s *state.State, now time.Time, group string) {
 	loops := s.Crashes.Loops(group)
 	loop := s.Crashes.Of(group, state.AnyWork)
+	departures := t.Cause
 	switch {
 	case loops.Len >= t.Count:
 		loop = loops.First(1)[0]
@@ -46,6 +47,10 @@ func (t *Problem) describeCrashLoops(s *state.State, now time.Time, group string
 		t.Rollout = r.Number
 	case version != "":
 		t.Cause += ", with version " + version
+	}
+	if loops.Len > 0 && loops.Len < t.Count {
+		t.Cause = departures + "; " + t.Cause
+		t.Advice += " Start a worker for the subscriptions that have none."
 	}
 }
 

@@ -45,6 +45,12 @@ func departuresOf(s *state.State, group string, alarm model.EventType) (all []de
 		if d, found := departureOf(p, sub); found && !seen[p] {
 			seen[p] = true
 			all = append(all, d)
+			for _, other := range d.lostTogether(s, maxSampled-len(all)) {
+				if !seen[other.Peer] {
+					seen[other.Peer] = true
+					all = append(all, other)
+				}
+			}
 		}
 	}
 	if alarm == model.EventSubscriptionUnserved {
@@ -53,12 +59,28 @@ func departuresOf(s *state.State, group string, alarm model.EventType) (all []de
 		}
 	}
 	for _, a := range s.PeerAlarms.NewestRaised(group, alarm, maxSampled) {
-		if len(a.Subscriptions) > 0 {
+		// A crash loop has its own description.
+		if len(a.Subscriptions) > 0 && !s.Crashes.Of(group, a.Subscriptions[0]).IsLoop() {
 			add(s.Peers.LookUp(group, a.InstanceID), a.Subscriptions[0])
 		}
 	}
 	slices.SortStableFunc(all, func(a, b departure) int { return b.at.Compare(a.at) })
 	return all
+}
+
+// lostTogether returns up to limit other workers of a shared subscription that timed out when d was already silent.
+// They have no alarm of their own, because d still seemed to run the subscription.
+func (d *departure) lostTogether(s *state.State, limit int) (others []departure) {
+	for p := range s.Peers.WithOrphanOf(d.Peer.Group, d.Subscription) {
+		other, found := departureOf(p, d.Subscription)
+		if len(others) >= limit || !found || other.OpenedAt.Before(d.at) {
+			break
+		}
+		if p != d.Peer && p.TimedOut() {
+			others = append(others, other)
+		}
+	}
+	return others
 }
 
 // hasFinished reports whether the worker has done its work and left, as a job or a scale-down does.
@@ -103,7 +125,7 @@ func describeDepartures(s *state.State, now time.Time, all []departure) string {
 	switch {
 	case len(others) == 1:
 		more = shortName(others[0].InstanceID)
-	case len(all) == maxSampled:
+	case len(all) >= maxSampled:
 		more = "at least " + more
 	}
 	if slices.ContainsFunc(others, func(d departure) bool { return d.verbPhrase() != newest.verbPhrase() }) {

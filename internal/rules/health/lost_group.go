@@ -15,6 +15,7 @@ func (t *Problem) describeLostWorkers(s *state.State, group string) {
 	if lost == 0 {
 		return
 	}
+	t.LostAs = s.Peers.LastOfGroup(group).First(1)[0].Status
 	t.What = "its last worker has crashed"
 	if lost > 1 {
 		t.What = "its last " + spelling.WithCommas(lost) + " workers have crashed"

@@ -24,6 +24,8 @@ type Problem struct {
 	What, Cause string
 	// Advice has sentences on what to do next, or is "".
 	Advice string
+	// LostAs is the status of the group's last workers if they have crashed and their orphans are dismissed, or "".
+	LostAs model.Status
 	// Refusal is the part of Cause that describes a rejected heartbeat, or "".
 	Refusal string
 	// Rollout is the Number of the rollout that Cause names, or 0.

@@ -116,8 +116,9 @@ func brokenWebhookQueries() AlarmQueries {
 		Open: func(s *state.State, group string) int { return s.Webhooks.BrokenOf(group).Len },
 		Oldest: func(s *state.State, group string) (time.Time, string) {
 			broken := s.Webhooks.BrokenOf(group)
-			oldest := broken.First(1)[0]
-			reason := whyBroken(oldest)
+			byAge := broken.First(broken.Len)
+			oldest, newest := byAge[0], byAge[len(byAge)-1]
+			reason := whyBroken(newest) // people have already heard of the others
 			if broken.Len > 1 {
 				reason += fmt.Sprintf(" `coordsvc webhook list` shows all %d broken webhooks.", broken.Len)
 			}
