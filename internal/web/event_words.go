@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/model/ranges"
 	"github.com/coordsvc/coordsvc/internal/state"
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
@@ -44,22 +45,19 @@ var wordings = map[model.EventType]wording{ //nolint:gochecknoglobals // constan
 	model.EventSubscriptionStallEnded:       {toneGood, "The stall of {work} ended."},
 	model.EventSubscriptionPaused:           {toneNeutral, "An operator paused {work}."},
 	model.EventSubscriptionResumed:          {toneGood, "{work} may run again."},
-	model.EventSubscriptionOrphaned: {
-		toneAttention,
-		"Alarm: {work} stayed without a worker after {worker} left.",
-	},
-	model.EventSubscriptionOrphanedEnded: {toneGood, "The alarm for {work} ended."},
-	model.EventSubscriptionOverdue:       {toneAttention, "Alarm: {worker} kept {work} past its deadline."},
-	model.EventSubscriptionOverdueEnded:  {toneGood, "{worker} is no longer overdue."},
-	model.EventSubscriptionStuck:         {toneAttention, "Alarm: {worker} was stuck with {work}."},
-	model.EventSubscriptionStuckEnded:    {toneGood, "The alarm for {worker} ended."},
-	model.EventRolloutFailing:            {toneAttention, "Alarm: {work} kept failing in the rollout."},
-	model.EventRolloutFailingEnded:       {toneGood, "The rollout is no longer failing."},
-	model.EventSubscriptionRewound:       {toneAlarm, "Alarm: {work} went back to an older checkpoint."},
-	model.EventSubscriptionRewoundEnded:  {toneGood, "The alarm for the older checkpoint of {work} has ended."},
-	model.EventSubscriptionUnsaved:       {toneAlarm, "Alarm: a limit refused the saves of {work}."},
-	model.EventSubscriptionUnsavedEnded:  {toneGood, "The saves of {work} are no longer refused."},
-	model.EventRunFailed:                 {toneAttention, "{work} {end} on {worker}."},
+	model.EventSubscriptionOrphaned:         {toneAttention, "Alarm: {worker} left {work} without a worker."},
+	model.EventSubscriptionOrphanedEnded:    {toneGood, "The alarm for {work} ended."},
+	model.EventSubscriptionOverdue:          {toneAttention, "Alarm: {worker} kept {work} past its deadline."},
+	model.EventSubscriptionOverdueEnded:     {toneGood, "{worker} is no longer overdue."},
+	model.EventSubscriptionStuck:            {toneAttention, "Alarm: {worker} was stuck with {work}."},
+	model.EventSubscriptionStuckEnded:       {toneGood, "The alarm for {worker} ended."},
+	model.EventRolloutFailing:               {toneAttention, "Alarm: {work} kept failing in the rollout."},
+	model.EventRolloutFailingEnded:          {toneGood, "The rollout is no longer failing."},
+	model.EventSubscriptionRewound:          {toneAlarm, "Alarm: {work} went back to an older checkpoint."},
+	model.EventSubscriptionRewoundEnded:     {toneGood, "The alarm for the older checkpoint of {work} has ended."},
+	model.EventSubscriptionUnsaved:          {toneAlarm, "Alarm: a limit refused the saves of {work}."},
+	model.EventSubscriptionUnsavedEnded:     {toneGood, "The saves of {work} are no longer refused."},
+	model.EventRunFailed:                    {toneAttention, "{work} {end} on {worker}."},
 
 	model.EventAssignmentCreated:      {toneChanging, "{worker} was asked to take {work}."},
 	model.EventAssignmentDelivered:    {toneChanging, "{worker} received the request to take {work}."},
@@ -114,14 +112,18 @@ func (p *screen) sentence(text string, d *model.EventData, brief bool) node {
 
 func (p *screen) phrase(place string, d *model.EventData, brief bool) node {
 	workerLink := func(id string) node { return pick(brief, p.shortPeerLink, p.peerLink)(d.Group, id) }
+	workLink := func(id string) node { return pick(brief, p.shortSubscriptionLink, p.subscriptionLink)(d.Group, id) }
 	listed := pick(brief, 1, 2)
+	work := func(ids []string) node {
+		return cmp.Or(firstFew(ranges.First(ids, listed), len(ids), listed, workLink), textf("work"))
+	}
 	switch place {
 	case "{worker}":
 		return cmp.Or(workerLink(d.InstanceID), textf("a worker"))
 	case "{work}":
-		return cmp.Or(p.subscriptionLinks(d.Group, d.SubscriptionNames(), listed), textf("work"))
+		return work(d.SubscriptionNames())
 	case "{uncovered}":
-		return cmp.Or(p.subscriptionLinks(d.Group, d.Uncovered, listed), textf("work"))
+		return work(d.Uncovered)
 	case "{successor}":
 		ids := successorsIn(d)
 		return cmp.Or(firstFew(ids, len(ids), listed, workerLink), textf("a successor"))

@@ -263,3 +263,15 @@ func TestFailAnswersHtmxWithAPage(t *testing.T) {
 		assert.Contains(t, w.Header().Get("Content-Type"), kind, path)
 	}
 }
+
+func TestOrphanProblemRows_ALostGroupOffersToForgetItsWorkers(t *testing.T) {
+	withFleet(t, func(t *testing.T, f *fleet) {
+		w := model.DefaultWorkload(model.DefaultGroup)
+		w.DismissAfter = w.AlertAfter
+		f.must(f.Declare(t.Context(), w, false))
+		f.crash("last")
+		time.Sleep(time.Minute)
+		assert.NotContains(t, f.reads("/groups/default"), "Dismiss")
+		f.shows(f.link("/groups/default", "Forget Last workers"), "Forget 1 worker ?", "Stale last")
+	})
+}

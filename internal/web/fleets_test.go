@@ -105,7 +105,8 @@ func TestFleet_ACrashAmong340WorkersIsNotHiddenByARollout(t *testing.T) {
 			assert.Contains(t, get(t, f.site, path).Body.String(), `href="/icon.svg?n=15"`, path)
 		}
 		f.shows("/", "(15) coordsvc", "334 Workers 250 Healthy 84 Draining 6 Stale")
-		assert.Regexp(t, "billing .* Degraded .* 135 of 150 54 6 stale 1 mail .* orders .* 15 of 225 90 84 draining 1 pay",
+		assert.Regexp(t,
+			`billing .* Degraded .* 135 of 150 54 \+6 stale 1 mail .* orders .* 15 of 225 90 84 draining 1 pay`,
 			f.reads("/#fleet"))
 		assert.Len(t, names(t, f.site, "/orphans?work=still"), 15)
 		f.shows("/orphans?work=moving", "Orphans 50 of 210")

@@ -38,10 +38,10 @@ func (p *screen) groupTable() node {
 func groupColumns() []views.Column {
 	return []views.Column{
 		{Name: "Group"},
-		{Name: "Health", Width: views.WidthPart},
+		{Name: "Health", Width: views.WidthStatus},
 		{Name: "Last hour", Width: views.WidthAge, Wide: true},
 		{Name: "Running", Width: views.WidthShare, Steady: true},
-		{Name: "Workers", Width: views.WidthPart},
+		{Name: "Workers", Width: views.WidthShare},
 		{Name: "Version", Width: views.WidthRollout, Wide: true},
 	}
 }
@@ -91,7 +91,7 @@ func (p *screen) groupWorkers(group string) node {
 	g, _ := p.counts(group)
 	draining := g.Peers[model.StatusDraining]
 	return all(countWorking(&g), subline(join(", ", []node{
-		coloured(toneAttention, plural(g.Peers[model.StatusStale]-g.Replaced, "1 stale", "{} stale")),
+		coloured(toneAttention, plural(g.Peers[model.StatusStale]-g.Replaced, "+1 stale", "+{} stale")),
 		coloured(toneWarning, plural(g.Overdue, "1 overdue", "{} overdue")),
 		coloured(toneChanging, plural(draining, "1 draining", "{} draining")),
 	})))

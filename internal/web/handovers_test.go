@@ -36,6 +36,6 @@ func TestFoldHandovers_ACleanHandoverIsOneRowAndAnAlarmIsNotHidden(t *testing.T)
 		f.start("default", "late", "2", "s")
 		f.live(time.Second)
 		f.shows("/events#events", "new shut down. It needed a successor for s.",
-			"Alarm: s stayed without a worker after new left.", "late took s over from new.")
+			"Alarm: new left s without a worker.", "late took s over from new.")
 	})
 }

@@ -115,11 +115,15 @@ func (p *screen) orphanProblemRows(group string, h *health.Group) (rows []views.
 		}
 		label, section := capitalise(model.WordWithoutWorker), "orphaned"
 		remedies := p.actionLink("Dismiss", "dismiss", paramGroup, group, paramWork, workStill, paramAll, "1")
+		subject := countNoun(t.Count, "subscription", "subscriptions")
+		if t.LostAs != "" { // no orphan is left to dismiss
+			subject, label = "Last workers", "Crashed"
+			remedies = p.actionLink("Forget", "forget", paramGroup, group, paramStatus, string(t.LostAs), paramAll, "1")
+		}
 		if g.InCrashLoops > 0 {
 			label, section = capitalise(model.WordCrashLoop), "crash-loop"
 			remedies = nil
 		}
-		subject := countNoun(t.Count, "subscription", "subscriptions")
 		r := row(elementID("t", group, "orphaned"), p.linkTo(p.at("/subscriptions", paramGroup, group), subject),
 			all(views.Badge(status(toneAlarm, label)), subline(textf("for {}", p.age(t.Since)))),
 			all(name(t.Cause), subline(withCommands(t.Advice))),

@@ -215,6 +215,15 @@ func (p *screen) subscriptionLink(group, id string) node {
 	return p.linkTo(p.record("/subscriptions", group, id), name(id))
 }
 
+// shortSubscriptionLink shows only the end of a long name, so that an event's sentence fits a side panel.
+func (p *screen) shortSubscriptionLink(group, id string) node {
+	const shortEnough = 20
+	if tail := nameTail(id, shortEnough); tail != id {
+		return p.linkTo(p.record("/subscriptions", group, id), views.Shortened(tail, id))
+	}
+	return p.subscriptionLink(group, id)
+}
+
 // namesShown bounds a list of names in a row.
 const namesShown = 3
 

@@ -118,7 +118,8 @@ func (p *screen) tileSection(
 	shown := map[*query.WorkerTile]bool{}
 	for is, alike := range byState {
 		if word := workerState(is).style().word; word != "" && len(alike) > 0 {
-			counts = append(counts, all(len(alike), word))
+			// The count of workers includes all states but this one.
+			counts = append(counts, all(when(workerState(is) == workerStale, "plus"), len(alike), word))
 		}
 		// So that no single state fills all tiles.
 		limit := pick(len(seats) > most && workerState(is) < workerBusy, most/2, most)
