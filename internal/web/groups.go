@@ -38,7 +38,7 @@ func (p *screen) groupTable() node {
 func groupColumns() []views.Column {
 	return []views.Column{
 		{Name: "Group"},
-		{Name: "Health", Width: views.WidthStatus},
+		{Name: "Health", Width: views.WidthPart},
 		{Name: "Last hour", Width: views.WidthAge, Wide: true},
 		{Name: "Running", Width: views.WidthShare, Steady: true},
 		{Name: "Workers", Width: views.WidthShare},
