@@ -231,21 +231,27 @@ func troubleFirst(rows table) table {
 	if i < 0 {
 		return rows
 	}
-	rank := func(row []any) int {
-		switch state := cellText(row[i]); state {
-		case "down":
-			return -1
-		case "waiting", "missing": // ahead of the other yellow states, in which the work still runs or is meant to rest
-			return 1
-		case "terminated":
-			return 4
-		default:
-			return map[string]int{red: 0, yellow: 2, green: 3}[cmp.Or(colourOf(state), green)]
-		}
-	}
+	rank := func(row []any) int { return urgencyRank(cellText(row[i])) }
 	sorted := slices.Clone(rows)
 	slices.SortStableFunc(sorted[1:], func(a, b []any) int { return rank(a) - rank(b) })
 	return sorted
+}
+
+// urgencyRank is lower for a state that needs attention sooner.
+func urgencyRank(state string) int {
+	switch colour := colourOf(state); {
+	case state == "down":
+		return 0
+	case colour == red:
+		return 1
+	case state == "waiting", state == "missing": // in the other yellow states, the work runs or is meant to rest
+		return 2
+	case colour == yellow:
+		return 3
+	case state == "terminated":
+		return 5
+	}
+	return 4
 }
 
 // quotedText matches what printable has quoted.

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/model/ranges"
 	"github.com/coordsvc/coordsvc/internal/state"
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
@@ -114,16 +113,13 @@ func (p *screen) phrase(place string, d *model.EventData, brief bool) node {
 	workerLink := func(id string) node { return pick(brief, p.shortPeerLink, p.peerLink)(d.Group, id) }
 	workLink := func(id string) node { return pick(brief, p.shortSubscriptionLink, p.subscriptionLink)(d.Group, id) }
 	listed := pick(brief, 1, 2)
-	work := func(ids []string) node {
-		return cmp.Or(firstFew(ranges.First(ids, listed), len(ids), listed, workLink), textf("work"))
-	}
 	switch place {
 	case "{worker}":
 		return cmp.Or(workerLink(d.InstanceID), textf("a worker"))
 	case "{work}":
-		return work(d.SubscriptionNames())
+		return cmp.Or(firstSubscriptions(d.SubscriptionNames(), listed, workLink), textf("work"))
 	case "{uncovered}":
-		return work(d.Uncovered)
+		return cmp.Or(firstSubscriptions(d.Uncovered, listed, workLink), textf("work"))
 	case "{successor}":
 		ids := successorsIn(d)
 		return cmp.Or(firstFew(ids, len(ids), listed, workerLink), textf("a successor"))

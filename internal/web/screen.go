@@ -232,10 +232,10 @@ func (p *screen) peerLinks(group string, ids []string, total int) node {
 }
 
 func (p *screen) subscriptionLinks(group string, ids []string, limit int) node {
-	return firstFew(
-		ranges.First(ids, limit),
-		len(ids),
-		limit,
-		func(id string) node { return p.subscriptionLink(group, id) },
-	)
+	return firstSubscriptions(ids, limit, func(id string) node { return p.subscriptionLink(group, id) })
+}
+
+// firstSubscriptions renders up to limit subscriptions in the order of their names, and counts the rest.
+func firstSubscriptions(ids []string, limit int, render func(id string) node) node {
+	return firstFew(ranges.First(ids, limit), len(ids), limit, render)
 }

@@ -41,15 +41,17 @@ func departureOf(p *state.Peer, sub string) (_ departure, found bool) {
 // departuresOf returns the departed workers that have caused an alarm about missing work, the newest first.
 func departuresOf(s *state.State, group string, alarm model.EventType) (all []departure) {
 	seen := map[*state.Peer]bool{}
+	keep := func(d departure) {
+		if !seen[d.Peer] {
+			seen[d.Peer] = true
+			all = append(all, d)
+		}
+	}
 	add := func(p *state.Peer, sub string) {
 		if d, found := departureOf(p, sub); found && !seen[p] {
-			seen[p] = true
-			all = append(all, d)
+			keep(d)
 			for _, other := range d.lostTogether(s, maxSampled-len(all)) {
-				if !seen[other.Peer] {
-					seen[other.Peer] = true
-					all = append(all, other)
-				}
+				keep(other)
 			}
 		}
 	}
