@@ -534,6 +534,9 @@ paths:
       description: |
         This replaces the group's workload, so an omitted setting returns to its default. If no worker runs a declared
         subscription for `alert_after_seconds`, the service emits `subscription.unserved`.
+
+        To change one setting without undoing another client's change, read the workload, and send its `updated_at` as
+        `if_updated_at`. After 409 `workload-changed`, read it again.
       parameters:
         - name: dry_run
           in: query
@@ -559,6 +562,7 @@ paths:
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
+        '409': {$ref: '#/components/responses/Conflict'}
         '413': {$ref: '#/components/responses/TooLarge'}
         '415': {$ref: '#/components/responses/UnsupportedMediaType'}
         '422': {$ref: '#/components/responses/Invalid'}
@@ -4432,7 +4436,7 @@ components:
         (400), `unauthenticated` (401), `forbidden`, `cross-site` (403), `not-found`, `no-such-path` (404), `method-not-allowed`
         (405), `peer-terminated`,
         `not-draining`, `peer-leaving`, `claim-held`, `subscription-served`, `held`, `ended`, `claimant-unfit`, `not-holder`,
-        `webhook-disabled`, `plan-changed`, `not-stopping`, `unmovable`, `not-placed` (409),
+        `webhook-disabled`, `plan-changed`, `not-stopping`, `unmovable`, `not-placed`, `workload-changed` (409),
         `too-large` (413), `unsupported-media-type` (415), `invalid` (422), `limit-reached` (429), `internal` (500),
         `unavailable` (503). More may be added. docs/errors.md has the causes, and whether to retry.
       required: [type, title, status]
@@ -5249,6 +5253,11 @@ components:
           description: >-
             A template for the link from each run to its logs. It may have `{group}`, `{subscription}`, `{instance_id}`
             and `{version}`. `{from}` and `{to}` are times in RFC 3339, and `{from_ms}` and `{to_ms}` Unix milliseconds.
+        if_updated_at:
+          type: string
+          description: >-
+            Replace the workload only if its `updated_at` is still this time. An empty string requires that the group
+            declares nothing. A dry run does not check this.
     Workload:
       type: object
       required: [group, subscriptions, alert_after_seconds, start_within_seconds, return_within_seconds, place, when_cut_off, updated_at, counts]

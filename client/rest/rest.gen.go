@@ -2245,7 +2245,7 @@ type PlanStrategy string
 // (400), `unauthenticated` (401), `forbidden`, `cross-site` (403), `not-found`, `no-such-path` (404), `method-not-allowed`
 // (405), `peer-terminated`,
 // `not-draining`, `peer-leaving`, `claim-held`, `subscription-served`, `held`, `ended`, `claimant-unfit`, `not-holder`,
-// `webhook-disabled`, `plan-changed`, `not-stopping`, `unmovable`, `not-placed` (409),
+// `webhook-disabled`, `plan-changed`, `not-stopping`, `unmovable`, `not-placed`, `workload-changed` (409),
 // `too-large` (413), `unsupported-media-type` (415), `invalid` (422), `limit-reached` (429), `internal` (500),
 // `unavailable` (503). More may be added. docs/errors.md has the causes, and whether to retry.
 type Problem struct {
@@ -2305,7 +2305,7 @@ type RejectedHeartbeat struct {
 	// (400), `unauthenticated` (401), `forbidden`, `cross-site` (403), `not-found`, `no-such-path` (404), `method-not-allowed`
 	// (405), `peer-terminated`,
 	// `not-draining`, `peer-leaving`, `claim-held`, `subscription-served`, `held`, `ended`, `claimant-unfit`, `not-holder`,
-	// `webhook-disabled`, `plan-changed`, `not-stopping`, `unmovable`, `not-placed` (409),
+	// `webhook-disabled`, `plan-changed`, `not-stopping`, `unmovable`, `not-placed`, `workload-changed` (409),
 	// `too-large` (413), `unsupported-media-type` (415), `invalid` (422), `limit-reached` (429), `internal` (500),
 	// `unavailable` (503). More may be added. docs/errors.md has the causes, and whether to retry.
 	Problem Problem `json:"problem"`
@@ -3174,6 +3174,9 @@ type WorkloadRequest struct {
 	// HeartbeatTimeoutSeconds How long a worker may send no heartbeat before it is stale. The default is the service's setting. A shorter timeout applies to each worker from its next heartbeat on.
 	HeartbeatTimeoutSeconds *float64 `json:"heartbeat_timeout_seconds,omitempty"`
 
+	// IfUpdatedAt Replace the workload only if its `updated_at` is still this time. An empty string requires that the group declares nothing. A dry run does not check this.
+	IfUpdatedAt *string `json:"if_updated_at,omitempty"`
+
 	// KeepRemovedSeconds A member that is added again within this time gets its checkpoint and its pause back. The default is 0.
 	KeepRemovedSeconds *float64 `json:"keep_removed_seconds,omitempty"`
 
@@ -3244,7 +3247,7 @@ type SubscriptionPath = string
 // (400), `unauthenticated` (401), `forbidden`, `cross-site` (403), `not-found`, `no-such-path` (404), `method-not-allowed`
 // (405), `peer-terminated`,
 // `not-draining`, `peer-leaving`, `claim-held`, `subscription-served`, `held`, `ended`, `claimant-unfit`, `not-holder`,
-// `webhook-disabled`, `plan-changed`, `not-stopping`, `unmovable`, `not-placed` (409),
+// `webhook-disabled`, `plan-changed`, `not-stopping`, `unmovable`, `not-placed`, `workload-changed` (409),
 // `too-large` (413), `unsupported-media-type` (415), `invalid` (422), `limit-reached` (429), `internal` (500),
 // `unavailable` (503). More may be added. docs/errors.md has the causes, and whether to retry.
 type BadRequest = Problem
@@ -3253,7 +3256,7 @@ type BadRequest = Problem
 // (400), `unauthenticated` (401), `forbidden`, `cross-site` (403), `not-found`, `no-such-path` (404), `method-not-allowed`
 // (405), `peer-terminated`,
 // `not-draining`, `peer-leaving`, `claim-held`, `subscription-served`, `held`, `ended`, `claimant-unfit`, `not-holder`,
-// `webhook-disabled`, `plan-changed`, `not-stopping`, `unmovable`, `not-placed` (409),
+// `webhook-disabled`, `plan-changed`, `not-stopping`, `unmovable`, `not-placed`, `workload-changed` (409),
 // `too-large` (413), `unsupported-media-type` (415), `invalid` (422), `limit-reached` (429), `internal` (500),
 // `unavailable` (503). More may be added. docs/errors.md has the causes, and whether to retry.
 type Conflict = Problem
@@ -3262,7 +3265,7 @@ type Conflict = Problem
 // (400), `unauthenticated` (401), `forbidden`, `cross-site` (403), `not-found`, `no-such-path` (404), `method-not-allowed`
 // (405), `peer-terminated`,
 // `not-draining`, `peer-leaving`, `claim-held`, `subscription-served`, `held`, `ended`, `claimant-unfit`, `not-holder`,
-// `webhook-disabled`, `plan-changed`, `not-stopping`, `unmovable`, `not-placed` (409),
+// `webhook-disabled`, `plan-changed`, `not-stopping`, `unmovable`, `not-placed`, `workload-changed` (409),
 // `too-large` (413), `unsupported-media-type` (415), `invalid` (422), `limit-reached` (429), `internal` (500),
 // `unavailable` (503). More may be added. docs/errors.md has the causes, and whether to retry.
 type Forbidden = Problem
@@ -3271,7 +3274,7 @@ type Forbidden = Problem
 // (400), `unauthenticated` (401), `forbidden`, `cross-site` (403), `not-found`, `no-such-path` (404), `method-not-allowed`
 // (405), `peer-terminated`,
 // `not-draining`, `peer-leaving`, `claim-held`, `subscription-served`, `held`, `ended`, `claimant-unfit`, `not-holder`,
-// `webhook-disabled`, `plan-changed`, `not-stopping`, `unmovable`, `not-placed` (409),
+// `webhook-disabled`, `plan-changed`, `not-stopping`, `unmovable`, `not-placed`, `workload-changed` (409),
 // `too-large` (413), `unsupported-media-type` (415), `invalid` (422), `limit-reached` (429), `internal` (500),
 // `unavailable` (503). More may be added. docs/errors.md has the causes, and whether to retry.
 type Internal = Problem
@@ -3280,7 +3283,7 @@ type Internal = Problem
 // (400), `unauthenticated` (401), `forbidden`, `cross-site` (403), `not-found`, `no-such-path` (404), `method-not-allowed`
 // (405), `peer-terminated`,
 // `not-draining`, `peer-leaving`, `claim-held`, `subscription-served`, `held`, `ended`, `claimant-unfit`, `not-holder`,
-// `webhook-disabled`, `plan-changed`, `not-stopping`, `unmovable`, `not-placed` (409),
+// `webhook-disabled`, `plan-changed`, `not-stopping`, `unmovable`, `not-placed`, `workload-changed` (409),
 // `too-large` (413), `unsupported-media-type` (415), `invalid` (422), `limit-reached` (429), `internal` (500),
 // `unavailable` (503). More may be added. docs/errors.md has the causes, and whether to retry.
 type Invalid = Problem
@@ -3289,7 +3292,7 @@ type Invalid = Problem
 // (400), `unauthenticated` (401), `forbidden`, `cross-site` (403), `not-found`, `no-such-path` (404), `method-not-allowed`
 // (405), `peer-terminated`,
 // `not-draining`, `peer-leaving`, `claim-held`, `subscription-served`, `held`, `ended`, `claimant-unfit`, `not-holder`,
-// `webhook-disabled`, `plan-changed`, `not-stopping`, `unmovable`, `not-placed` (409),
+// `webhook-disabled`, `plan-changed`, `not-stopping`, `unmovable`, `not-placed`, `workload-changed` (409),
 // `too-large` (413), `unsupported-media-type` (415), `invalid` (422), `limit-reached` (429), `internal` (500),
 // `unavailable` (503). More may be added. docs/errors.md has the causes, and whether to retry.
 type Limited = Problem
@@ -3298,7 +3301,7 @@ type Limited = Problem
 // (400), `unauthenticated` (401), `forbidden`, `cross-site` (403), `not-found`, `no-such-path` (404), `method-not-allowed`
 // (405), `peer-terminated`,
 // `not-draining`, `peer-leaving`, `claim-held`, `subscription-served`, `held`, `ended`, `claimant-unfit`, `not-holder`,
-// `webhook-disabled`, `plan-changed`, `not-stopping`, `unmovable`, `not-placed` (409),
+// `webhook-disabled`, `plan-changed`, `not-stopping`, `unmovable`, `not-placed`, `workload-changed` (409),
 // `too-large` (413), `unsupported-media-type` (415), `invalid` (422), `limit-reached` (429), `internal` (500),
 // `unavailable` (503). More may be added. docs/errors.md has the causes, and whether to retry.
 type NotFound = Problem
@@ -3307,7 +3310,7 @@ type NotFound = Problem
 // (400), `unauthenticated` (401), `forbidden`, `cross-site` (403), `not-found`, `no-such-path` (404), `method-not-allowed`
 // (405), `peer-terminated`,
 // `not-draining`, `peer-leaving`, `claim-held`, `subscription-served`, `held`, `ended`, `claimant-unfit`, `not-holder`,
-// `webhook-disabled`, `plan-changed`, `not-stopping`, `unmovable`, `not-placed` (409),
+// `webhook-disabled`, `plan-changed`, `not-stopping`, `unmovable`, `not-placed`, `workload-changed` (409),
 // `too-large` (413), `unsupported-media-type` (415), `invalid` (422), `limit-reached` (429), `internal` (500),
 // `unavailable` (503). More may be added. docs/errors.md has the causes, and whether to retry.
 type TooLarge = Problem
@@ -3316,7 +3319,7 @@ type TooLarge = Problem
 // (400), `unauthenticated` (401), `forbidden`, `cross-site` (403), `not-found`, `no-such-path` (404), `method-not-allowed`
 // (405), `peer-terminated`,
 // `not-draining`, `peer-leaving`, `claim-held`, `subscription-served`, `held`, `ended`, `claimant-unfit`, `not-holder`,
-// `webhook-disabled`, `plan-changed`, `not-stopping`, `unmovable`, `not-placed` (409),
+// `webhook-disabled`, `plan-changed`, `not-stopping`, `unmovable`, `not-placed`, `workload-changed` (409),
 // `too-large` (413), `unsupported-media-type` (415), `invalid` (422), `limit-reached` (429), `internal` (500),
 // `unavailable` (503). More may be added. docs/errors.md has the causes, and whether to retry.
 type Unauthorized = Problem
@@ -3325,7 +3328,7 @@ type Unauthorized = Problem
 // (400), `unauthenticated` (401), `forbidden`, `cross-site` (403), `not-found`, `no-such-path` (404), `method-not-allowed`
 // (405), `peer-terminated`,
 // `not-draining`, `peer-leaving`, `claim-held`, `subscription-served`, `held`, `ended`, `claimant-unfit`, `not-holder`,
-// `webhook-disabled`, `plan-changed`, `not-stopping`, `unmovable`, `not-placed` (409),
+// `webhook-disabled`, `plan-changed`, `not-stopping`, `unmovable`, `not-placed`, `workload-changed` (409),
 // `too-large` (413), `unsupported-media-type` (415), `invalid` (422), `limit-reached` (429), `internal` (500),
 // `unavailable` (503). More may be added. docs/errors.md has the causes, and whether to retry.
 type Unavailable = Problem
@@ -3334,7 +3337,7 @@ type Unavailable = Problem
 // (400), `unauthenticated` (401), `forbidden`, `cross-site` (403), `not-found`, `no-such-path` (404), `method-not-allowed`
 // (405), `peer-terminated`,
 // `not-draining`, `peer-leaving`, `claim-held`, `subscription-served`, `held`, `ended`, `claimant-unfit`, `not-holder`,
-// `webhook-disabled`, `plan-changed`, `not-stopping`, `unmovable`, `not-placed` (409),
+// `webhook-disabled`, `plan-changed`, `not-stopping`, `unmovable`, `not-placed`, `workload-changed` (409),
 // `too-large` (413), `unsupported-media-type` (415), `invalid` (422), `limit-reached` (429), `internal` (500),
 // `unavailable` (503). More may be added. docs/errors.md has the causes, and whether to retry.
 type UnsupportedMediaType = Problem
@@ -4849,6 +4852,9 @@ type ClientInterface interface {
 	// This replaces the group's workload, so an omitted setting returns to its default. If no worker runs a declared
 	// subscription for `alert_after_seconds`, the service emits `subscription.unserved`.
 	//
+	// To change one setting without undoing another client's change, read the workload, and send its `updated_at` as
+	// `if_updated_at`. After 409 `workload-changed`, read it again.
+	//
 	// Takes any type of body and a specified content type.
 	//
 	// Corresponds with PUT /v1/workloads/{group} (the `PutWorkload` operationId).
@@ -4858,6 +4864,9 @@ type ClientInterface interface {
 	//
 	// This replaces the group's workload, so an omitted setting returns to its default. If no worker runs a declared
 	// subscription for `alert_after_seconds`, the service emits `subscription.unserved`.
+	//
+	// To change one setting without undoing another client's change, read the workload, and send its `updated_at` as
+	// `if_updated_at`. After 409 `workload-changed`, read it again.
 	//
 	// Takes a body of the `application/json` content type.
 	//
@@ -7004,6 +7013,9 @@ func (c *Client) GetWorkload(ctx context.Context, group GroupPath, reqEditors ..
 // This replaces the group's workload, so an omitted setting returns to its default. If no worker runs a declared
 // subscription for `alert_after_seconds`, the service emits `subscription.unserved`.
 //
+// To change one setting without undoing another client's change, read the workload, and send its `updated_at` as
+// `if_updated_at`. After 409 `workload-changed`, read it again.
+//
 // Takes any type of body and a specified content type.
 //
 // Corresponds with PUT /v1/workloads/{group} (the `PutWorkload` operationId).
@@ -7023,6 +7035,9 @@ func (c *Client) PutWorkloadWithBody(ctx context.Context, group GroupPath, param
 //
 // This replaces the group's workload, so an omitted setting returns to its default. If no worker runs a declared
 // subscription for `alert_after_seconds`, the service emits `subscription.unserved`.
+//
+// To change one setting without undoing another client's change, read the workload, and send its `updated_at` as
+// `if_updated_at`. After 409 `workload-changed`, read it again.
 //
 // Takes a body of the `application/json` content type.
 //
@@ -14244,6 +14259,9 @@ type ClientWithResponsesInterface interface {
 	// This replaces the group's workload, so an omitted setting returns to its default. If no worker runs a declared
 	// subscription for `alert_after_seconds`, the service emits `subscription.unserved`.
 	//
+	// To change one setting without undoing another client's change, read the workload, and send its `updated_at` as
+	// `if_updated_at`. After 409 `workload-changed`, read it again.
+	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with PUT /v1/workloads/{group} (the `PutWorkload` operationId).
@@ -14253,6 +14271,9 @@ type ClientWithResponsesInterface interface {
 	//
 	// This replaces the group's workload, so an omitted setting returns to its default. If no worker runs a declared
 	// subscription for `alert_after_seconds`, the service emits `subscription.unserved`.
+	//
+	// To change one setting without undoing another client's change, read the workload, and send its `updated_at` as
+	// `if_updated_at`. After 409 `workload-changed`, read it again.
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -22485,6 +22506,11 @@ type PutWorkloadResponse401Headers struct {
 	WWWAuthenticate *string
 }
 
+// PutWorkloadResponse409Headers the declared response headers of an HTTP 409 response for PutWorkload
+type PutWorkloadResponse409Headers struct {
+	RetryAfter *int
+}
+
 // PutWorkloadResponse429Headers the declared response headers of an HTTP 429 response for PutWorkload
 type PutWorkloadResponse429Headers struct {
 	RetryAfter *int
@@ -22506,6 +22532,8 @@ type PutWorkloadResponse struct {
 	ApplicationProblemJSON401 *Unauthorized
 	// ApplicationProblemJSON403 the response for an HTTP 403 `application/problem+json` response
 	ApplicationProblemJSON403 *Forbidden
+	// ApplicationProblemJSON409 the response for an HTTP 409 `application/problem+json` response
+	ApplicationProblemJSON409 *Conflict
 	// ApplicationProblemJSON413 the response for an HTTP 413 `application/problem+json` response
 	ApplicationProblemJSON413 *TooLarge
 	// ApplicationProblemJSON415 the response for an HTTP 415 `application/problem+json` response
@@ -22520,6 +22548,8 @@ type PutWorkloadResponse struct {
 	ApplicationProblemJSON503 *Unavailable
 	// Headers401 the parsed response headers for an HTTP 401 response
 	Headers401 *PutWorkloadResponse401Headers
+	// Headers409 the parsed response headers for an HTTP 409 response
+	Headers409 *PutWorkloadResponse409Headers
 	// Headers429 the parsed response headers for an HTTP 429 response
 	Headers429 *PutWorkloadResponse429Headers
 	// Headers503 the parsed response headers for an HTTP 503 response
@@ -22544,6 +22574,11 @@ func (r PutWorkloadResponse) GetApplicationProblemJSON401() *Unauthorized {
 // GetApplicationProblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
 func (r PutWorkloadResponse) GetApplicationProblemJSON403() *Forbidden {
 	return r.ApplicationProblemJSON403
+}
+
+// GetApplicationProblemJSON409 returns the response for an HTTP 409 `application/problem+json` response
+func (r PutWorkloadResponse) GetApplicationProblemJSON409() *Conflict {
+	return r.ApplicationProblemJSON409
 }
 
 // GetApplicationProblemJSON413 returns the response for an HTTP 413 `application/problem+json` response
@@ -27605,6 +27640,9 @@ func (c *ClientWithResponses) GetWorkloadWithResponse(ctx context.Context, group
 // This replaces the group's workload, so an omitted setting returns to its default. If no worker runs a declared
 // subscription for `alert_after_seconds`, the service emits `subscription.unserved`.
 //
+// To change one setting without undoing another client's change, read the workload, and send its `updated_at` as
+// `if_updated_at`. After 409 `workload-changed`, read it again.
+//
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
 // Corresponds with PUT /v1/workloads/{group} (the `PutWorkload` operationId).
@@ -27620,6 +27658,9 @@ func (c *ClientWithResponses) PutWorkloadWithBodyWithResponse(ctx context.Contex
 //
 // This replaces the group's workload, so an omitted setting returns to its default. If no worker runs a declared
 // subscription for `alert_after_seconds`, the service emits `subscription.unserved`.
+//
+// To change one setting without undoing another client's change, read the workload, and send its `updated_at` as
+// `if_updated_at`. After 409 `workload-changed`, read it again.
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -36029,6 +36070,13 @@ func ParsePutWorkloadResponse(rsp *http.Response) (*PutWorkloadResponse, error) 
 		}
 		response.ApplicationProblemJSON403 = &dest
 
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 409:
+		var dest Conflict
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON409 = &dest
+
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 413:
 		var dest TooLarge
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
@@ -36084,6 +36132,16 @@ func ParsePutWorkloadResponse(rsp *http.Response) (*PutWorkloadResponse, error) 
 			headers.WWWAuthenticate = &value
 		}
 		response.Headers401 = &headers
+	case rsp.StatusCode == 409:
+		var headers PutWorkloadResponse409Headers
+		if values := rsp.Header.Values("Retry-After"); len(values) > 0 {
+			var value int
+			if err := runtime.BindStyledParameterWithOptions("simple", "Retry-After", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RetryAfter = &value
+		}
+		response.Headers409 = &headers
 	case rsp.StatusCode == 429:
 		var headers PutWorkloadResponse429Headers
 		if values := rsp.Header.Values("Retry-After"); len(values) > 0 {

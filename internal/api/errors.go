@@ -41,6 +41,7 @@ func errorMappings() []errorMapping {
 		{is: model.ErrClaimantUnfit, slug: "claimant-unfit"},
 		{is: model.ErrNotHolder, slug: "not-holder"},
 		{is: model.ErrPlanChanged, slug: "plan-changed"},
+		{is: model.ErrWorkloadChanged, slug: "workload-changed"},
 		{is: webhook.ErrWebhookDisabled, slug: "webhook-disabled"},
 		{is: model.ErrLimit, slug: "limit-reached", retryAfter: 30 * time.Second},
 		{is: model.ErrNotLeading, slug: "unavailable", detail: unavailable, retryAfter: time.Second},

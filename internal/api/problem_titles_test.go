@@ -36,6 +36,7 @@ func TestProblemTypesKeepTheirTitles(t *testing.T) {
 		"claimant-unfit":         "The claimant cannot take work over",
 		"not-holder":             "Not, or no longer, the holder of the election",
 		"plan-changed":           "The plan is out of date",
+		"workload-changed":       "The workload has changed",
 		"webhook-disabled":       "The webhook is disabled",
 		"too-large":              "The body is too large",
 		"unsupported-media-type": "The body must be JSON",

@@ -126,6 +126,11 @@ func ProblemTypes() []ProblemType { //nolint:funlen // a table
 			"No. Make a new plan.",
 		},
 		{
+			"workload-changed", http.StatusConflict, "The workload has changed",
+			"The workload's `updated_at` differs from the request's `if_updated_at`.",
+			"After you read the workload again.",
+		},
+		{
 			"webhook-disabled", http.StatusConflict, "The webhook is disabled",
 			"The delivery's webhook is disabled.",
 			"After you enable the webhook.",

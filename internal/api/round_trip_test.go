@@ -54,6 +54,7 @@ func TestPut_EveryFieldOfTheContractMakesARoundTrip(t *testing.T) {
 				for i, name := range slices.Sorted(maps.Keys(properties)) {
 					sent[name] = sample(t, properties[name].Value, 2*i+round)
 				}
+				delete(sent, "if_updated_at") // a precondition, which is not stored
 				h.want(http.StatusOK, http.MethodPut, path, sent)
 				stored := h.readBack(path, item.Get != nil)
 				for name, value := range sent {

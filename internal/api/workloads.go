@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/api/apigen"
+	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/model/wire"
 	"github.com/coordsvc/coordsvc/internal/query"
@@ -23,6 +24,13 @@ func (h *handlers) PutWorkload(
 	wrong.Require("/subscriptions", b.Subscriptions != nil)
 	if b.WhenCutOff != nil && !b.WhenCutOff.Valid() {
 		wrong.Add("/when_cut_off", "must be continue or stop")
+	}
+	opts := coordinator.DeclareOptions{DryRun: wire.Value(r.Params.DryRun)}
+	if text := b.IfUpdatedAt; text != nil {
+		opts.IfUpdatedAt = new(time.Time)
+		if *text != "" && opts.IfUpdatedAt.UnmarshalText([]byte(*text)) != nil {
+			wrong.Add("/if_updated_at", "must be the workload's updated_at, or empty")
+		}
 	}
 	if err := wrong.Err(); err != nil {
 		return nil, err
@@ -43,7 +51,7 @@ func (h *handlers) PutWorkload(
 	w.StuckAfter = optional(b.StuckAfterSeconds, duration)
 	w.StopWhenCutOff = wire.Value(b.WhenCutOff) == apigen.CutOffStop
 	w.LogsURL = strings.TrimSpace(wire.Value(b.LogsURL))
-	change, err := h.service.Declare(ctx, w, wire.Value(r.Params.DryRun))
+	change, err := h.service.Declare(ctx, w, opts)
 	out := workload(&change.Workload)
 	out.Changes = &apigen.WorkloadChanges{
 		Added: orEmpty(change.Added), Removed: orEmpty(change.Removed),

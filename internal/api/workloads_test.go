@@ -92,6 +92,25 @@ func TestPutWorkload_ADryRunListsTheMovesAndStoresNothing(t *testing.T) {
 	assert.False(t, w.Place)
 }
 
+func TestPutWorkload_AConditionalWriteDoesNotUndoAnother(t *testing.T) {
+	t.Parallel()
+	const path = "/v1/workloads/g"
+	h := start(t)
+	declaring := func(name string, ifUpdatedAt any) fields {
+		return fields{"subscriptions": []string{name}, "if_updated_at": ifUpdatedAt}
+	}
+	var w apigen.Workload
+	h.want(200, "PUT", path, declaring("a", "")).decode(t, &w)
+	h.want(200, "PUT", path, declaring("a", "")) // a retry
+	assert.Equal(t, "workload-changed", slug(h.want(409, "PUT", path, declaring("b", "")).problem(t)))
+	h.want(409, "PUT", path, declaring("b", w.UpdatedAt.Add(-time.Microsecond)))
+	h.want(422, "PUT", path, declaring("b", "yesterday"))
+	h.want(200, "PUT", path, declaring("b", w.UpdatedAt)).decode(t, &w)
+	assert.Equal(t, []string{"a"}, w.Changes.Removed)
+	h.want(204, "DELETE", path, nil)
+	h.want(409, "PUT", path, declaring("c", w.UpdatedAt))
+}
+
 func TestPutWorkload_AndHeartbeatsNameWhatIsWrong(t *testing.T) {
 	t.Parallel()
 	h := start(t)

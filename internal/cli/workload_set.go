@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"context"
 	"encoding/json"
 	"errors"
 	"maps"
@@ -14,6 +15,10 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model"
 )
 
+// maxSetAttempts bounds the retries of workload set. An attempt fails only because another client's write has succeeded,
+// so they need no delay.
+const maxSetAttempts = 20
+
 func workloadSetCommand(s *streams) *cobra.Command {
 	client := &clientFlags{streams: s}
 	dryRun := false
@@ -22,8 +27,7 @@ func workloadSetCommand(s *streams) *cobra.Command {
 		Args: cobra.MinimumNArgs(2),
 		Long: `Change some settings of a group's workload, and keep the others and its subscriptions. A group without a
 workload gets one. KEY= restores a setting's default, and workload apply --help lists the settings.
-If you keep the workload in a file, add the setting there too, because apply replaces all settings.
-The command reads the workload and then replaces it, so it can undo a change that is made at the same moment.`,
+If you keep the workload in a file, add the setting there too, because apply replaces all settings.`,
 		Example: "  coordsvc workload set images shared_subscriptions=true heartbeat_timeout=1m",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			group := args[0]
@@ -35,24 +39,35 @@ The command reads the workload and then replaces it, so it can undo a change tha
 				return err
 			}
 			client.warnOfUnknownGroups(cmd.Context(), group)
-			settings, err := get[map[string]any](cmd.Context(), client, workloadPath(group))
-			if notFound(err) {
-				settings = map[string]any{"subscriptions": []string{}}
-			} else if err != nil {
-				return err
+			for attempt := 1; ; attempt++ {
+				err := changeSettings(cmd.Context(), client, group, changes, dryRun)
+				if !isProblem(err, "workload-changed") || attempt == maxSetAttempts {
+					return err
+				}
 			}
-			maps.Copy(settings, changes)
-			var request rest.WorkloadRequest
-			text, _ := json.Marshal(settings) // it was decoded, or has only booleans, strings and finite numbers
-			if err := json.Unmarshal(text, &request); err != nil {
-				return err
-			}
-			return apply(cmd.Context(), client, []declaration{{group: group, request: request}}, dryRun)
 		},
 	}
 	cmd.Flags().BoolVar(&dryRun, "dry-run", false, "only show what would change")
 	client.registerInGroup(cmd)
 	return cmd
+}
+
+// changeSettings reads a group's workload, and writes it back with the changes unless another client has written first.
+func changeSettings(ctx context.Context, client *clientFlags, group string, changes map[string]any, dryRun bool) error {
+	settings, err := get[map[string]any](ctx, client, workloadPath(group))
+	if notFound(err) {
+		settings = map[string]any{"subscriptions": []string{}}
+	} else if err != nil {
+		return err
+	}
+	maps.Copy(settings, changes)
+	updatedAt, _ := settings["updated_at"].(string) // empty if the group declares nothing
+	request := rest.WorkloadRequest{IfUpdatedAt: &updatedAt}
+	text, _ := json.Marshal(settings) // it was decoded, or has only booleans, strings and finite numbers
+	if err := json.Unmarshal(text, &request); err != nil {
+		return err
+	}
+	return apply(ctx, client, []declaration{{group: group, request: request}}, dryRun)
 }
 
 // readAssignments parses KEY=VALUE arguments, and returns the values by their keys in the API. nil resets a setting to

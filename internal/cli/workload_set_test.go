@@ -40,3 +40,20 @@ func TestReadAssignments_NamesTheMistake(t *testing.T) {
 		assert.ErrorContains(t, err, want, arg)
 	}
 }
+
+func TestWorkloadSet_ReadsAgainAfterAnotherClientsWrite(t *testing.T) {
+	first := answer{status: http.StatusOK, body: `{"group": "g", "subscriptions": ["a"], "updated_at": null}`}
+	conflict := answer{status: http.StatusConflict, body: `{"type": "urn:coordsvc:problem:workload-changed"}`}
+	second := answer{
+		status: http.StatusOK, body: `{"group": "g", "subscriptions": ["b"], "updated_at": "2026-07-27T12:00:00Z"}`,
+	}
+	// An attempt reads, makes a dry run, reads the settings that it will print, and writes.
+	service := newFakeService(t, first, first, first, conflict, second)
+	code, _, errOut := execute(t, nil, "workload", "set", "g", "alert_after=1m", "--server", service.URL)
+	require.Equal(t, exitOK, code, errOut)
+	require.Len(t, service.bodies, 8)
+	assert.Subset(t, service.bodies[3], map[string]any{"if_updated_at": ""})
+	assert.Subset(t, service.bodies[7], map[string]any{
+		"subscriptions": []any{"b"}, "alert_after_seconds": 60.0, "if_updated_at": "2026-07-27T12:00:00Z",
+	})
+}

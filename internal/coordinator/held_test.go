@@ -269,7 +269,7 @@ func TestHeldHeartbeat_TellsACrashFromAMassDisconnect(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				service, w := inMemory(t, Options{}), model.DefaultWorkload(model.DefaultGroup)
 				w.StopWhenCutOff = c.stop
-				_, err := service.Declare(t.Context(), w, false)
+				_, err := service.Declare(t.Context(), w, DeclareOptions{})
 				require.NoError(t, err)
 				all := holders(t, service, 40)
 				for i, away := range append([]time.Duration{never}, c.others...) {

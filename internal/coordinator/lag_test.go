@@ -28,7 +28,7 @@ func expectReports(t *testing.T, c *Coordinator, within time.Duration) {
 	t.Helper()
 	w := model.DefaultWorkload(model.DefaultGroup)
 	w.ReportWithin = within
-	_, err := c.Declare(t.Context(), w, false)
+	_, err := c.Declare(t.Context(), w, DeclareOptions{})
 	require.NoError(t, err)
 }
 
@@ -85,7 +85,7 @@ func TestRemedy_APauseEndsAStallOfAWorkerThatRunsOn(t *testing.T) {
 		c := inMemory(t, Options{})
 		w := model.DefaultWorkload(model.DefaultGroup)
 		w.Subscriptions = []string{"s"}
-		_, err := c.Declare(t.Context(), w, false)
+		_, err := c.Declare(t.Context(), w, DeclareOptions{})
 		require.NoError(t, err)
 		stalledLater := func() int {
 			for range 70 {

@@ -15,7 +15,7 @@ import (
 func (c *choosers) set(settings model.TeamSettings) WorkloadChange {
 	w := model.DefaultWorkload("g")
 	w.TeamSettings = settings
-	change, err := c.Declare(c.t.Context(), w, false)
+	change, err := c.Declare(c.t.Context(), w, DeclareOptions{})
 	require.NoError(c.t, err)
 	return change
 }

@@ -92,7 +92,7 @@ func TestJudgeRollout_OfWorkersThatChooseTheirWork(t *testing.T) {
 				if declared != nil {
 					w := model.DefaultWorkload("g")
 					w.Subscriptions = declared
-					_, err := c.Declare(c.t.Context(), w, false)
+					_, err := c.Declare(c.t.Context(), w, DeclareOptions{})
 					require.NoError(c.t, err)
 				}
 				c.finish("old")

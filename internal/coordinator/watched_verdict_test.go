@@ -127,7 +127,7 @@ func TestJudgeRollout_ACrashLoopWithDoublingDelaysPagesOnce(t *testing.T) {
 		withChoosers(t, func(c *choosers) {
 			w := model.DefaultWorkload("g")
 			w.DismissAfter = w.AlertAfter
-			_, err := c.Declare(c.t.Context(), w, false)
+			_, err := c.Declare(c.t.Context(), w, DeclareOptions{})
 			require.NoError(c.t, err)
 			for n, pause := range []int{10, 20, 40, 80, 160, 300, 300} {
 				crash(c, n)
@@ -290,7 +290,7 @@ func TestUpdateAlarms_TheCrashOfAnIdleLastWorkerPagesDespiteDismissAfter(t *test
 	withChoosers(t, func(c *choosers) {
 		w := model.DefaultWorkload("g")
 		w.DismissAfter = w.AlertAfter
-		_, err := c.Declare(c.t.Context(), w, false)
+		_, err := c.Declare(c.t.Context(), w, DeclareOptions{})
 		require.NoError(c.t, err)
 		c.finish("old")
 		c.crash("starting")
@@ -323,7 +323,7 @@ func TestReviewStreak_ALoopOnAPodsOwnWorkEndsWithDismissAfter(t *testing.T) {
 	withChoosers(t, func(c *choosers) {
 		w := model.DefaultWorkload("g")
 		w.DismissAfter = w.AlertAfter
-		_, err := c.Declare(c.t.Context(), w, false)
+		_, err := c.Declare(c.t.Context(), w, DeclareOptions{})
 		require.NoError(c.t, err)
 		for _, pause := range []int{10, 20, 40, 130} {
 			c.crash("pod", "cache-of-pod")
@@ -343,7 +343,7 @@ func TestUpdateAlarms_ALongerAlertAfterEndsTheAlarmUntilItHasPassed(t *testing.T
 		c.live(60)
 		w := model.DefaultWorkload("g")
 		w.AlertAfter = 5 * time.Minute
-		_, err := c.Declare(c.t.Context(), w, false)
+		_, err := c.Declare(c.t.Context(), w, DeclareOptions{})
 		require.NoError(c.t, err)
 		c.live(235)
 		assert.Equal(c.t, []model.EventType{raised, ended}, c.alarms())

@@ -3,6 +3,7 @@ package coordinator
 import (
 	"context"
 	"slices"
+	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/model/ranges"
@@ -18,8 +19,16 @@ type WorkloadChange struct {
 	Moves          []query.Move
 }
 
-// Declare replaces a group's workload. A dry run stores nothing, and predicts which subscriptions would move.
-func (c *Coordinator) Declare(ctx context.Context, w model.Workload, dryRun bool) (WorkloadChange, error) {
+// DeclareOptions modifies a call of Declare.
+type DeclareOptions struct {
+	// DryRun stores nothing, and predicts which subscriptions would move.
+	DryRun bool
+	// IfUpdatedAt makes the write conditional. See placement.CheckUnchanged.
+	IfUpdatedAt *time.Time
+}
+
+// Declare replaces a group's workload.
+func (c *Coordinator) Declare(ctx context.Context, w model.Workload, opts DeclareOptions) (WorkloadChange, error) {
 	w.Subscriptions = model.RemoveDuplicates(w.Subscriptions)
 	if err := c.opts.Limits.CheckWorkload(&w); err != nil {
 		return WorkloadChange{}, err
@@ -33,12 +42,19 @@ func (c *Coordinator) Declare(ctx context.Context, w model.Workload, dryRun bool
 		Added:   slices.DeleteFunc(after, func(name string) bool { return had[name] }),
 		Removed: slices.DeleteFunc(before, func(name string) bool { return has[name] }),
 	}
-	if dryRun {
+	if opts.DryRun {
 		var err error
 		change.Workload, change.Moves, err = c.reader.Preview(v, &w)
 		return change, err
 	}
-	err := c.changeIn(ctx, w.Group, func(d *state.Draft) error { return c.rules.Placement().Declare(d, &w) })
+	err := c.changeIn(ctx, w.Group, func(d *state.Draft) error {
+		if opts.IfUpdatedAt != nil {
+			if err := placement.CheckUnchanged(d, &w, *opts.IfUpdatedAt); err != nil {
+				return err
+			}
+		}
+		return c.rules.Placement().Declare(d, &w)
+	})
 	change.Workload = c.reader.DescribeWorkload(c.View(), w.Group)
 	return change, err
 }

@@ -26,6 +26,8 @@ var (
 	ErrUnmovable = errors.New("it cannot be moved")
 	// ErrNotPlaced rejects a cordon of a worker that does not get its subscriptions from the service.
 	ErrNotPlaced = errors.New("the peer does not get its work from coordsvc")
+	// ErrWorkloadChanged means that a conditional write of a workload was based on an outdated read.
+	ErrWorkloadChanged = errors.New("another client has changed the workload since it was read")
 	// ErrOtherGroup means that the command would change a group that the caller's token does not cover.
 	ErrOtherGroup = errors.New("the token is bound to other groups")
 	// ErrClaimTaken means that another peer has the claim. See ClaimRefusedError.

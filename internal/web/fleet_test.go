@@ -268,7 +268,7 @@ func TestOrphanProblemRows_ALostGroupOffersToForgetItsWorkers(t *testing.T) {
 	withFleet(t, func(t *testing.T, f *fleet) {
 		w := model.DefaultWorkload(model.DefaultGroup)
 		w.DismissAfter = w.AlertAfter
-		f.must(f.Declare(t.Context(), w, false))
+		f.must(f.Declare(t.Context(), w, coordinator.DeclareOptions{}))
 		f.crash("last")
 		time.Sleep(time.Minute)
 		assert.NotContains(t, f.reads("/groups/default"), "Dismiss")

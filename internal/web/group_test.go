@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/query"
 )
@@ -76,7 +77,7 @@ func (c *crew) declare(t *testing.T, names ...string) {
 	t.Helper()
 	w := model.DefaultWorkload(model.DefaultGroup)
 	w.Subscriptions = names
-	_, err := c.Declare(t.Context(), w, false)
+	_, err := c.Declare(t.Context(), w, coordinator.DeclareOptions{})
 	require.NoError(t, err)
 }
 

@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/query"
 )
@@ -41,7 +42,7 @@ func TestOverview_NamesThatFailForOneReasonAreOneRowAndNoOrphans(t *testing.T) {
 	withCrew(t, func(t *testing.T, c *crew) {
 		w := model.DefaultWorkload(model.DefaultGroup)
 		w.Subscriptions, w.LogsURL = []string{"tenant-{1..100}"}, "https://logs.example/{subscription}?on={instance_id}"
-		c.must(c.Declare(t.Context(), w, false))
+		c.must(c.Declare(t.Context(), w, coordinator.DeclareOptions{}))
 		c.join("a", "tenant-{1..100}")
 		c.work(time.Minute)
 		c.fail(5*time.Minute, func(name string) string {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/stretchr/testify/assert"
 
+	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/monitor/presence"
 	"github.com/coordsvc/coordsvc/internal/query"
@@ -123,7 +124,7 @@ func TestWorkloads_PagesShowWhatIsDeclaredMissingAndBehind(t *testing.T) {
 	withFleet(t, func(t *testing.T, f *fleet) {
 		w := model.DefaultWorkload(model.DefaultGroup)
 		w.Subscriptions = []string{"p{0..2}"}
-		f.must(f.Declare(t.Context(), w, false))
+		f.must(f.Declare(t.Context(), w, coordinator.DeclareOptions{}))
 		for range 8 {
 			f.must(f.Heartbeat(t.Context(), model.Heartbeat{
 				InstanceID: "a", Subscriptions: []string{"p0", "p1"},

@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/failures"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/state"
@@ -86,7 +87,7 @@ func (r *rig) declare(group string, names ...string) {
 	w := model.DefaultWorkload(group)
 	w.Subscriptions = names
 	w.AlertAfter = time.Second
-	_, err := r.c.Declare(r.t.Context(), w, false)
+	_, err := r.c.Declare(r.t.Context(), w, coordinator.DeclareOptions{})
 	require.NoError(r.t, err)
 }
 

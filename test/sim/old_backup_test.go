@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
@@ -173,7 +174,7 @@ func TestScenarioAfterARestoreNewWorkersGetReportedNamesWithoutAWait(t *testing.
 			undeclared := f.workload
 			undeclared.Subscriptions = nil
 			f.operate(func(ctx context.Context, r *replica) error {
-				_, err := r.Declare(ctx, undeclared, false)
+				_, err := r.Declare(ctx, undeclared, coordinator.DeclareOptions{})
 				return err
 			})
 			old := f.backUp()

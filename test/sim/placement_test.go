@@ -11,6 +11,7 @@ import (
 
 	"github.com/stretchr/testify/assert"
 
+	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/model/ranges"
 	"github.com/coordsvc/coordsvc/internal/state"
@@ -31,7 +32,10 @@ func newFleet(t *testing.T, seed uint64, subscriptions int, adjust func(*model.W
 }
 
 func (f *fleet) declare() {
-	f.operate(func(ctx context.Context, r *replica) error { _, err := r.Declare(ctx, f.workload, false); return err })
+	f.operate(func(ctx context.Context, r *replica) error {
+		_, err := r.Declare(ctx, f.workload, coordinator.DeclareOptions{})
+		return err
+	})
 }
 
 func (f *fleet) operate(request func(context.Context, *replica) error) {

@@ -2245,7 +2245,7 @@ type PlanStrategy string
 // (400), `unauthenticated` (401), `forbidden`, `cross-site` (403), `not-found`, `no-such-path` (404), `method-not-allowed`
 // (405), `peer-terminated`,
 // `not-draining`, `peer-leaving`, `claim-held`, `subscription-served`, `held`, `ended`, `claimant-unfit`, `not-holder`,
-// `webhook-disabled`, `plan-changed`, `not-stopping`, `unmovable`, `not-placed` (409),
+// `webhook-disabled`, `plan-changed`, `not-stopping`, `unmovable`, `not-placed`, `workload-changed` (409),
 // `too-large` (413), `unsupported-media-type` (415), `invalid` (422), `limit-reached` (429), `internal` (500),
 // `unavailable` (503). More may be added. docs/errors.md has the causes, and whether to retry.
 type Problem struct {
@@ -2305,7 +2305,7 @@ type RejectedHeartbeat struct {
 	// (400), `unauthenticated` (401), `forbidden`, `cross-site` (403), `not-found`, `no-such-path` (404), `method-not-allowed`
 	// (405), `peer-terminated`,
 	// `not-draining`, `peer-leaving`, `claim-held`, `subscription-served`, `held`, `ended`, `claimant-unfit`, `not-holder`,
-	// `webhook-disabled`, `plan-changed`, `not-stopping`, `unmovable`, `not-placed` (409),
+	// `webhook-disabled`, `plan-changed`, `not-stopping`, `unmovable`, `not-placed`, `workload-changed` (409),
 	// `too-large` (413), `unsupported-media-type` (415), `invalid` (422), `limit-reached` (429), `internal` (500),
 	// `unavailable` (503). More may be added. docs/errors.md has the causes, and whether to retry.
 	Problem Problem `json:"problem"`
@@ -3174,6 +3174,9 @@ type WorkloadRequest struct {
 	// HeartbeatTimeoutSeconds How long a worker may send no heartbeat before it is stale. The default is the service's setting. A shorter timeout applies to each worker from its next heartbeat on.
 	HeartbeatTimeoutSeconds *float64 `json:"heartbeat_timeout_seconds,omitempty"`
 
+	// IfUpdatedAt Replace the workload only if its `updated_at` is still this time. An empty string requires that the group declares nothing. A dry run does not check this.
+	IfUpdatedAt *string `json:"if_updated_at,omitempty"`
+
 	// KeepRemovedSeconds A member that is added again within this time gets its checkpoint and its pause back. The default is 0.
 	KeepRemovedSeconds *float64 `json:"keep_removed_seconds,omitempty"`
 
@@ -3244,7 +3247,7 @@ type SubscriptionPath = string
 // (400), `unauthenticated` (401), `forbidden`, `cross-site` (403), `not-found`, `no-such-path` (404), `method-not-allowed`
 // (405), `peer-terminated`,
 // `not-draining`, `peer-leaving`, `claim-held`, `subscription-served`, `held`, `ended`, `claimant-unfit`, `not-holder`,
-// `webhook-disabled`, `plan-changed`, `not-stopping`, `unmovable`, `not-placed` (409),
+// `webhook-disabled`, `plan-changed`, `not-stopping`, `unmovable`, `not-placed`, `workload-changed` (409),
 // `too-large` (413), `unsupported-media-type` (415), `invalid` (422), `limit-reached` (429), `internal` (500),
 // `unavailable` (503). More may be added. docs/errors.md has the causes, and whether to retry.
 type BadRequest = Problem
@@ -3253,7 +3256,7 @@ type BadRequest = Problem
 // (400), `unauthenticated` (401), `forbidden`, `cross-site` (403), `not-found`, `no-such-path` (404), `method-not-allowed`
 // (405), `peer-terminated`,
 // `not-draining`, `peer-leaving`, `claim-held`, `subscription-served`, `held`, `ended`, `claimant-unfit`, `not-holder`,
-// `webhook-disabled`, `plan-changed`, `not-stopping`, `unmovable`, `not-placed` (409),
+// `webhook-disabled`, `plan-changed`, `not-stopping`, `unmovable`, `not-placed`, `workload-changed` (409),
 // `too-large` (413), `unsupported-media-type` (415), `invalid` (422), `limit-reached` (429), `internal` (500),
 // `unavailable` (503). More may be added. docs/errors.md has the causes, and whether to retry.
 type Conflict = Problem
@@ -3262,7 +3265,7 @@ type Conflict = Problem
 // (400), `unauthenticated` (401), `forbidden`, `cross-site` (403), `not-found`, `no-such-path` (404), `method-not-allowed`
 // (405), `peer-terminated`,
 // `not-draining`, `peer-leaving`, `claim-held`, `subscription-served`, `held`, `ended`, `claimant-unfit`, `not-holder`,
-// `webhook-disabled`, `plan-changed`, `not-stopping`, `unmovable`, `not-placed` (409),
+// `webhook-disabled`, `plan-changed`, `not-stopping`, `unmovable`, `not-placed`, `workload-changed` (409),
 // `too-large` (413), `unsupported-media-type` (415), `invalid` (422), `limit-reached` (429), `internal` (500),
 // `unavailable` (503). More may be added. docs/errors.md has the causes, and whether to retry.
 type Forbidden = Problem
@@ -3271,7 +3274,7 @@ type Forbidden = Problem
 // (400), `unauthenticated` (401), `forbidden`, `cross-site` (403), `not-found`, `no-such-path` (404), `method-not-allowed`
 // (405), `peer-terminated`,
 // `not-draining`, `peer-leaving`, `claim-held`, `subscription-served`, `held`, `ended`, `claimant-unfit`, `not-holder`,
-// `webhook-disabled`, `plan-changed`, `not-stopping`, `unmovable`, `not-placed` (409),
+// `webhook-disabled`, `plan-changed`, `not-stopping`, `unmovable`, `not-placed`, `workload-changed` (409),
 // `too-large` (413), `unsupported-media-type` (415), `invalid` (422), `limit-reached` (429), `internal` (500),
 // `unavailable` (503). More may be added. docs/errors.md has the causes, and whether to retry.
 type Internal = Problem
@@ -3280,7 +3283,7 @@ type Internal = Problem
 // (400), `unauthenticated` (401), `forbidden`, `cross-site` (403), `not-found`, `no-such-path` (404), `method-not-allowed`
 // (405), `peer-terminated`,
 // `not-draining`, `peer-leaving`, `claim-held`, `subscription-served`, `held`, `ended`, `claimant-unfit`, `not-holder`,
-// `webhook-disabled`, `plan-changed`, `not-stopping`, `unmovable`, `not-placed` (409),
+// `webhook-disabled`, `plan-changed`, `not-stopping`, `unmovable`, `not-placed`, `workload-changed` (409),
 // `too-large` (413), `unsupported-media-type` (415), `invalid` (422), `limit-reached` (429), `internal` (500),
 // `unavailable` (503). More may be added. docs/errors.md has the causes, and whether to retry.
 type Invalid = Problem
@@ -3289,7 +3292,7 @@ type Invalid = Problem
 // (400), `unauthenticated` (401), `forbidden`, `cross-site` (403), `not-found`, `no-such-path` (404), `method-not-allowed`
 // (405), `peer-terminated`,
 // `not-draining`, `peer-leaving`, `claim-held`, `subscription-served`, `held`, `ended`, `claimant-unfit`, `not-holder`,
-// `webhook-disabled`, `plan-changed`, `not-stopping`, `unmovable`, `not-placed` (409),
+// `webhook-disabled`, `plan-changed`, `not-stopping`, `unmovable`, `not-placed`, `workload-changed` (409),
 // `too-large` (413), `unsupported-media-type` (415), `invalid` (422), `limit-reached` (429), `internal` (500),
 // `unavailable` (503). More may be added. docs/errors.md has the causes, and whether to retry.
 type Limited = Problem
@@ -3298,7 +3301,7 @@ type Limited = Problem
 // (400), `unauthenticated` (401), `forbidden`, `cross-site` (403), `not-found`, `no-such-path` (404), `method-not-allowed`
 // (405), `peer-terminated`,
 // `not-draining`, `peer-leaving`, `claim-held`, `subscription-served`, `held`, `ended`, `claimant-unfit`, `not-holder`,
-// `webhook-disabled`, `plan-changed`, `not-stopping`, `unmovable`, `not-placed` (409),
+// `webhook-disabled`, `plan-changed`, `not-stopping`, `unmovable`, `not-placed`, `workload-changed` (409),
 // `too-large` (413), `unsupported-media-type` (415), `invalid` (422), `limit-reached` (429), `internal` (500),
 // `unavailable` (503). More may be added. docs/errors.md has the causes, and whether to retry.
 type MethodNotAllowed = Problem
@@ -3307,7 +3310,7 @@ type MethodNotAllowed = Problem
 // (400), `unauthenticated` (401), `forbidden`, `cross-site` (403), `not-found`, `no-such-path` (404), `method-not-allowed`
 // (405), `peer-terminated`,
 // `not-draining`, `peer-leaving`, `claim-held`, `subscription-served`, `held`, `ended`, `claimant-unfit`, `not-holder`,
-// `webhook-disabled`, `plan-changed`, `not-stopping`, `unmovable`, `not-placed` (409),
+// `webhook-disabled`, `plan-changed`, `not-stopping`, `unmovable`, `not-placed`, `workload-changed` (409),
 // `too-large` (413), `unsupported-media-type` (415), `invalid` (422), `limit-reached` (429), `internal` (500),
 // `unavailable` (503). More may be added. docs/errors.md has the causes, and whether to retry.
 type NotFound = Problem
@@ -3316,7 +3319,7 @@ type NotFound = Problem
 // (400), `unauthenticated` (401), `forbidden`, `cross-site` (403), `not-found`, `no-such-path` (404), `method-not-allowed`
 // (405), `peer-terminated`,
 // `not-draining`, `peer-leaving`, `claim-held`, `subscription-served`, `held`, `ended`, `claimant-unfit`, `not-holder`,
-// `webhook-disabled`, `plan-changed`, `not-stopping`, `unmovable`, `not-placed` (409),
+// `webhook-disabled`, `plan-changed`, `not-stopping`, `unmovable`, `not-placed`, `workload-changed` (409),
 // `too-large` (413), `unsupported-media-type` (415), `invalid` (422), `limit-reached` (429), `internal` (500),
 // `unavailable` (503). More may be added. docs/errors.md has the causes, and whether to retry.
 type TooLarge = Problem
@@ -3325,7 +3328,7 @@ type TooLarge = Problem
 // (400), `unauthenticated` (401), `forbidden`, `cross-site` (403), `not-found`, `no-such-path` (404), `method-not-allowed`
 // (405), `peer-terminated`,
 // `not-draining`, `peer-leaving`, `claim-held`, `subscription-served`, `held`, `ended`, `claimant-unfit`, `not-holder`,
-// `webhook-disabled`, `plan-changed`, `not-stopping`, `unmovable`, `not-placed` (409),
+// `webhook-disabled`, `plan-changed`, `not-stopping`, `unmovable`, `not-placed`, `workload-changed` (409),
 // `too-large` (413), `unsupported-media-type` (415), `invalid` (422), `limit-reached` (429), `internal` (500),
 // `unavailable` (503). More may be added. docs/errors.md has the causes, and whether to retry.
 type Unauthorized = Problem
@@ -3334,7 +3337,7 @@ type Unauthorized = Problem
 // (400), `unauthenticated` (401), `forbidden`, `cross-site` (403), `not-found`, `no-such-path` (404), `method-not-allowed`
 // (405), `peer-terminated`,
 // `not-draining`, `peer-leaving`, `claim-held`, `subscription-served`, `held`, `ended`, `claimant-unfit`, `not-holder`,
-// `webhook-disabled`, `plan-changed`, `not-stopping`, `unmovable`, `not-placed` (409),
+// `webhook-disabled`, `plan-changed`, `not-stopping`, `unmovable`, `not-placed`, `workload-changed` (409),
 // `too-large` (413), `unsupported-media-type` (415), `invalid` (422), `limit-reached` (429), `internal` (500),
 // `unavailable` (503). More may be added. docs/errors.md has the causes, and whether to retry.
 type Unavailable = Problem
@@ -3343,7 +3346,7 @@ type Unavailable = Problem
 // (400), `unauthenticated` (401), `forbidden`, `cross-site` (403), `not-found`, `no-such-path` (404), `method-not-allowed`
 // (405), `peer-terminated`,
 // `not-draining`, `peer-leaving`, `claim-held`, `subscription-served`, `held`, `ended`, `claimant-unfit`, `not-holder`,
-// `webhook-disabled`, `plan-changed`, `not-stopping`, `unmovable`, `not-placed` (409),
+// `webhook-disabled`, `plan-changed`, `not-stopping`, `unmovable`, `not-placed`, `workload-changed` (409),
 // `too-large` (413), `unsupported-media-type` (415), `invalid` (422), `limit-reached` (429), `internal` (500),
 // `unavailable` (503). More may be added. docs/errors.md has the causes, and whether to retry.
 type UnsupportedMediaType = Problem

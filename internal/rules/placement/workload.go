@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"reflect"
+	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/model/ranges"
@@ -52,6 +53,17 @@ func (r Rules) Declare(d *state.Draft, w *model.Workload) error {
 	}
 	d.PutWorkload(w.Group, &state.Workload{Workload: *w, UpdatedAt: d.Now.UTC()})
 	return nil
+}
+
+// CheckUnchanged returns model.ErrWorkloadChanged unless the group's workload was last updated at the given time, which
+// is zero for no workload. A workload that already equals w passes, so that a retry after a lost response succeeds.
+func CheckUnchanged(d *state.Draft, w *model.Workload, updatedAt time.Time) error {
+	old := cmp.Or(d.Workloads.Get(w.Group), &state.Workload{})
+	shown := old.UpdatedAt.Truncate(time.Microsecond) // the precision of the API's responses
+	if shown.Equal(updatedAt) || reflect.DeepEqual(&old.Workload, w) {
+		return nil
+	}
+	return model.ErrWorkloadChanged
 }
 
 // Undeclare removes a group's workload. Subscriptions that workers offer keep running, with the default settings.

@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
 )
 
@@ -30,7 +31,7 @@ func TestAnHourlyJobPagesOnlyForAMissedRun(t *testing.T) {
 		d.operate(func(ctx context.Context, r *replica) error {
 			w := model.DefaultWorkload(group)
 			w.AlertAfter = 90 * time.Minute
-			_, err := r.Declare(ctx, w, false)
+			_, err := r.Declare(ctx, w, coordinator.DeclareOptions{})
 			return err
 		})
 		for run := range 2 {

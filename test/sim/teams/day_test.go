@@ -18,6 +18,7 @@ import (
 
 	"github.com/stretchr/testify/assert"
 
+	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/webhook"
 )
@@ -154,7 +155,7 @@ func (d *day) setUp() {
 		}
 	}
 	d.operate(func(ctx context.Context, r *replica) error {
-		_, err := r.Declare(ctx, w, false)
+		_, err := r.Declare(ctx, w, coordinator.DeclareOptions{})
 		return err
 	})
 	d.operate(func(ctx context.Context, r *replica) error {
