@@ -22,11 +22,13 @@ func (p *screen) drains() []node {
 	p.failed(err)
 	t := table(p, "drains", "Draining", drainColumns(), list, p.drainRow).
 		ifEmpty(p.emptyListText("No draining worker matches.", "No worker is draining."))
-	if g, _ := p.counts(p.group()); g.Overdue > 0 && !p.has(paramQ) {
-		t.links(p.to(formatThousands(g.Overdue)+" overdue", p.inSameGroup("/peers", paramFlag, flagOverdue)))
+	if len(list.Items) == list.Total && !p.has(paramQ) { // a page or a search keeps the count of its own rows
+		p.countDrains(t)
 	}
-	return columns([]node{p.filter("Search workers"), t},
-		p.events(eventFilter{types: "peer.terminated peer.rejoined", title: "Recent shutdowns"}))
+	return []node{
+		p.filter("Search workers"), t,
+		p.events(eventFilter{types: "peer.terminated peer.rejoined", title: "Recent shutdowns"}),
+	}
 }
 
 // deadlinesShown is how many rows fit into the panel, whose height is fixed in app.css.

@@ -101,6 +101,8 @@ func midRollout() *stage {
 		Rollout: &b.Rollouts[0], Remaining: 3 * time.Minute,
 		Segments: state.Segments{New: 45, WithoutWorker: 3, HandingOver: 30, Old: 42},
 	}
+	workers := map[model.Status]int{model.StatusHealthy: pods - 1 - drains, model.StatusDraining: drains}
+	s.summary.Peers, s.summary.Groups[0].Peers = workers, workers
 	s.summary.Groups[0].RollsOut = true
 	s.summary.Groups[0].ShowsRollout = true
 	s.health("orders").Working = 117

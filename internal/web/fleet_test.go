@@ -138,7 +138,7 @@ func TestOverview_PagesShowCrashedWorkFirstAndThenWhoEndsNext(t *testing.T) {
 			assert.Equal(t, "work-z", regexp.MustCompile(`work-\w+`).FindString(f.reads(path)), path)
 		}
 		f.shows("/", "default is changing. 70 workers are draining; 1 subscription is without a worker",
-			"70 draining", "Without a worker 1 70 handing over work-z",
+			"70 Workers +1 stale 0 Healthy 70 Draining", "Without a worker 1 70 handing over work-z",
 			"Draining 70 all drains w69 until 00:31:16 w68")
 	})
 }
@@ -153,7 +153,7 @@ func TestPeerStatus_PagesDoNotCallALateWorkerDead(t *testing.T) {
 		f.shows("/orphans", "a Draining")
 		f.shows("/subscriptions", "a due now")
 		f.beat("a", "work-a")
-		f.shows("/drains", "since 00:00:05 Overdue")
+		f.shows("/drains", "Draining 0, and 1 overdue", "since 00:00:05 Overdue")
 		f.shows("/?flag=overdue", "1 Workers 0 Healthy 0 Draining 0 Stale 0 Terminated 1 Overdue", "a Overdue")
 		f.shows("/peers?status=terminated", "No worker matches")
 		f.shows("/orphans", "a Overdue")

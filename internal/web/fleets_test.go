@@ -104,7 +104,7 @@ func TestFleet_ACrashAmong340WorkersIsNotHiddenByARollout(t *testing.T) {
 				"stopped sending heartbeats 80 s ago, like 5 more workers, and no worker has taken over (for 1 min")
 			assert.Contains(t, get(t, f.site, path).Body.String(), `href="/icon.svg?n=15"`, path)
 		}
-		f.shows("/", "(15) coordsvc", "334 Workers 250 Healthy 84 Draining 6 Stale")
+		f.shows("/", "(15) coordsvc", "334 Workers +6 stale 250 Healthy 84 Draining 6 Stale")
 		assert.Regexp(t,
 			`billing .* Degraded .* 135 of 150 54 \+6 stale 1 mail .* orders .* 15 of 225 90 84 draining 1 pay`,
 			f.reads("/#fleet"))

@@ -56,8 +56,8 @@ func (p *screen) groupRow(g *query.GroupSummary) views.Row {
 	var reason node
 	if len(h.Problems) > 0 {
 		reason = views.Shortened(capitalise(h.Problems[0].What), h.Reason)
-	} else if progress.Current() == nil && (h.Level != health.Fine || h.Running() < h.Total) {
-		reason = views.Clipped(capitalise(h.Reason))
+	} else if progress.Current() == nil && h.Level == health.Fine && h.Running() < h.Total {
+		reason = views.Clipped(capitalise(h.Reason)) // the badge does not explain the count
 	}
 	r := row(elementID("g", g.Group),
 		all(p.groupLink(g.Group), subline(join(" · ", nodes(reason, behind)))),
@@ -83,18 +83,18 @@ func (p *screen) versionCell(progress *query.Progress) node {
 	parts := segmentsOf(g, progress.Current())
 	share := all(parts[0].amount(parts), when(g.RoundedOff == 0, textf("of {}", int(g.Total()))))
 	moved := pick(r.End == "", share, coloured(badge.Key, badge.Label))
-	return all(span("tail", span("", p.linkTo(p.rolloutView(r), rolloutName(r)))),
+	return all(span("tail", p.linkTo(p.rolloutView(r), span("", rolloutName(r)))),
 		subline(segmentBar(parts), moved))
 }
 
+// groupWorkers renders a group's number of workers. The cell has room for one more count, so it gets the most urgent.
 func (p *screen) groupWorkers(group string) node {
 	g, _ := p.counts(group)
-	draining := g.Peers[model.StatusDraining]
-	return all(countWorking(&g), subline(join(", ", []node{
-		coloured(toneAttention, plural(g.Peers[model.StatusStale]-g.Replaced, "+1 stale", "+{} stale")),
+	return all(countWorking(&g), subline(cmp.Or(
+		coloured(toneAttention, plural(countStale(&g), "+1 stale", "+{} stale")),
 		coloured(toneWarning, plural(g.Overdue, "1 overdue", "{} overdue")),
-		coloured(toneChanging, plural(draining, "1 draining", "{} draining")),
-	})))
+		coloured(toneChanging, plural(g.Peers[model.StatusDraining], "1 draining", "{} draining")),
+	)))
 }
 
 // healthStrip draws a group's health in each minute of the last hour.

@@ -69,6 +69,9 @@ func countWorking(g *query.GroupSummary) int {
 	return g.Peers[model.StatusHealthy] + g.Peers[model.StatusDraining] + g.Overdue
 }
 
+// countStale returns the number of stale workers that have not been replaced. countWorking does not include them.
+func countStale(g *query.GroupSummary) int { return g.Peers[model.StatusStale] - g.Replaced }
+
 func statuses() []model.Status {
 	return []model.Status{model.StatusHealthy, model.StatusDraining, model.StatusStale, model.StatusTerminated}
 }
@@ -88,11 +91,12 @@ func (p *screen) tiles() node {
 	only := func(param, value string, n int) {
 		add(value, capitalise(value), n, p.inSameGroup(p.route, param, value), "")
 	}
-	add("all", "Workers", countWorking(&g), p.inSameGroup(p.route), "")
+	stale := countStale(&g)
+	add("all", "Workers", countWorking(&g), p.inSameGroup(p.route),
+		pick(stale > 0, "+"+formatThousands(stale)+" stale", ""))
 	only(paramStatus, string(model.StatusHealthy), g.Peers[model.StatusHealthy])
 	only(paramStatus, string(model.StatusDraining), g.Peers[model.StatusDraining])
-	add(toneAttention, "Stale", g.Peers[model.StatusStale]-g.Replaced,
-		p.inSameGroup(p.route, paramStatus, string(model.StatusStale)),
+	add(toneAttention, "Stale", stale, p.inSameGroup(p.route, paramStatus, string(model.StatusStale)),
 		pick(g.Replaced > 0, "+"+formatThousands(g.Replaced)+" replaced", ""))
 	only(paramStatus, string(model.StatusTerminated), g.Peers[model.StatusTerminated])
 	only(paramFlag, flagOverdue, g.Overdue)

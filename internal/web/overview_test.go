@@ -92,3 +92,16 @@ func TestWorkerColours_DifferWhileThereAreEnough(t *testing.T) {
 	colours := workerColours(&query.Timeline{Tracks: []query.Track{track, track}})
 	assert.ElementsMatch(t, []int{1, 2, 3, 4, 5, 6}, slices.Collect(maps.Values(colours)))
 }
+
+func TestWorstProblems_LinksToTheGroupsThatItOmits(t *testing.T) {
+	withCrew(t, func(t *testing.T, c *crew) {
+		for _, group := range strings.Fields("a b c d e f g") {
+			w := model.DefaultWorkload(group)
+			w.Subscriptions = []string{"mail"}
+			c.must(c.Declare(t.Context(), w, coordinator.DeclareOptions{}))
+		}
+		time.Sleep(10 * time.Minute)
+		c.shows("/#verdict", "See also f, g")
+		assert.Contains(t, get(t, c.site, "/").Body.String(), `See also <a href="/groups/f">`)
+	})
+}

@@ -61,8 +61,9 @@ func (p *screen) worstProblems(groups []query.GroupSummary, withPaused bool) nod
 		notes = append(notes, p.linkTo(p.groupView(g.Group),
 			plural(max(len(causes)-problemsShown, 0), "1 more cause in {}", "{} more causes in {}", g.Group)))
 	}
-	return attentionPanel(rows, append(notes,
-		plural(max(len(groups)-problemGroupsShown, 0), "1 more group is left out.", "{} more groups are left out."))...)
+	rest := each(groups[min(len(groups), problemGroupsShown):], func(g query.GroupSummary) string { return g.Group })
+	return attentionPanel(rows,
+		append(notes, textf("See also {}", firstFew(rest, len(rest), namesShown, p.groupLink)))...)
 }
 
 // problemRow renders one row for all subscriptions with the same cause. Its actions apply to all of them.
