@@ -15,8 +15,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model"
 )
 
-// maxSetAttempts bounds the retries of workload set. An attempt fails only because another client's write has succeeded,
-// so they need no delay.
+// maxSetAttempts bounds the retries of workload set. They need no delay, because each conflict means that another
+// client's write has succeeded.
 const maxSetAttempts = 20
 
 func workloadSetCommand(s *streams) *cobra.Command {
