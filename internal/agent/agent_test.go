@@ -1,6 +1,7 @@
 package agent
 
 import (
+	"context"
 	"io"
 	"net/http"
 	"os"
@@ -159,6 +160,28 @@ func TestOpenEndpoint_TheEndpointIsForTheChildAndNobodyElse(t *testing.T) {
 	_, text = ask(t, http.MethodGet, url+"/status", "")
 	assert.Contains(t, text, `"subscriptions":["z"]`)
 	assert.Equal(t, 128+15, end())
+}
+
+// An agent that wakes from a pause gets SIGCONT at about the moment at which --stop-on-lost cancels its context.
+func TestRun_AnotherSignalDoesNotSwallowACancellation(t *testing.T) {
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+	signals := make(chan os.Signal)
+	o := DefaultOptions()
+	o.Command, o.Signals = []string{"sleep", "60"}, signals
+	o.Worker.Servers, o.Worker.InstanceID = []string{"http://127.0.0.1:1"}, "w1"
+	go func() {
+		for {
+			select {
+			case signals <- syscall.SIGCONT:
+			case <-t.Context().Done():
+				return
+			}
+		}
+	}()
+	code, err := Run(ctx, o)
+	require.NoError(t, err)
+	assert.Equal(t, 128+int(syscall.SIGTERM), code)
 }
 
 func TestValidate_WrongOptionsAreNamed(t *testing.T) {

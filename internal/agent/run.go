@@ -129,7 +129,8 @@ const signalLag = 50 * time.Millisecond
 func (a *agent) supervise(ctx context.Context) {
 	defer a.due.Stop()
 	defer a.killed.Stop()
-	early := ctx.Done()
+	cancelled := ctx.Done()
+	var terminate <-chan time.Time
 	draining := a.worker.Draining()
 	var announced <-chan struct{}
 	for {
@@ -139,15 +140,12 @@ func (a *agent) supervise(ctx context.Context) {
 			return
 		case s := <-a.opts.Signals:
 			announced = a.handleSignal(s)
-		case <-early:
-			early = nil
-			select { // the same signal may also be in the channel
-			case s := <-a.opts.Signals:
-				announced = a.handleSignal(s)
-			case <-time.After(signalLag):
-				if a.leaving == nil {
-					announced = a.handleSignal(syscall.SIGTERM)
-				}
+		case <-cancelled: // a signal that caused this may still reach Signals, and must not count twice
+			cancelled = nil
+			terminate = time.After(signalLag)
+		case <-terminate:
+			if a.leaving == nil {
+				announced = a.handleSignal(syscall.SIGTERM)
 			}
 		case <-draining: // an operator asked for it
 			draining = nil
