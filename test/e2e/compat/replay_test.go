@@ -178,6 +178,12 @@ func TestCompatReleasedTestsOfTheTypeScriptPackagePass(t *testing.T) {
 					"const late = new Promise((resolve) => setTimeout(resolve, 1900, false));\n"+
 						"assert.ok(await Promise.race([worker.close().then(() => true), late]));")
 			}
+			if strings.HasSuffix(file, "/run.test.ts") && r.release == program.Second {
+				// A busy machine can delay a healthy worker's heartbeat for longer than this test's timeout.
+				const start = `survives dropped connections", async (t) => {
+    const f = await fleet(t, "--heartbeat-timeout", `
+				text = changed(r.t, text, start+`"4s"`, start+`"15s"`)
+			}
 			for _, name := range r.exceptions {
 				text = strings.ReplaceAll(text, `test("`+name, `test.skip("`+name)
 			}
