@@ -124,7 +124,8 @@ linters:
           <<: *only
           files: ["**/client/*.go", "!$test"]
           allow: [github.com/coordsvc/coordsvc/client/rest$, github.com/coordsvc/coordsvc/internal/model/ranges$,
-            github.com/coordsvc/coordsvc/internal/transport/redial$, github.com/coordsvc/coordsvc/internal/transport/certs$]
+            github.com/coordsvc/coordsvc/internal/transport/redial$, github.com/coordsvc/coordsvc/internal/transport/certs$,
+            github.com/coordsvc/coordsvc/internal/model/plaintext$]
     errcheck:
       exclude-functions:
         - (io.ReadCloser).Close # the body of an answer that was read to its end

@@ -96,12 +96,12 @@ test: ## The gate: quick, and the end-to-end tests without an engine; names the 
 
 .PHONY: quick core engines clients browser race compat timed
 quick: ## The gate's first part: the rules, the unit tests and 32 seeds of the simulation; needs only Go
-core: ## What CI runs after test and lint: a fixed sample of each tier, and all comparisons with the releases
+core: ## What CI runs after test and lint: a fixed sample of each tier, and all of compat
 engines: ## Stores, buses and replicas on real PostgreSQL, Consul, Kubernetes, etcd, ZooKeeper, RabbitMQ, Redis and Kafka
 clients: ## The packages for Go, Python, TypeScript and Java, and the agent: every story, and random faults
 browser: ## The dashboard in Chromium
 race: ## The unit tests with the race detector, the slow tests, and 500 seeds
-compat: ## Compare with the releases in testdata/released, and run beside them
+compat: ## Compare with the last release and run beside it, and open what every release has stored
 timed: ## Real durations, such as of a handover and a failover; run nothing else meanwhile
 quick core engines clients browser race compat timed:
 	@$(SUITE) $@
@@ -116,8 +116,8 @@ mistakes: ## Plant known bugs one at a time; a named test must fail for each
 
 .PHONY: bench
 bench: ## Measure the figures of docs/performance.md
-	scripts/install consul postgresql rabbitmq redis-server maven kafka zookeeper kubernetes etcd python released/3a8643e \
-	  nodejs npm node default-jdk-headless psycopg released/c0572bf
+	scripts/install consul postgresql rabbitmq redis-server maven kafka zookeeper kubernetes etcd python \
+	  nodejs npm node default-jdk-headless psycopg
 	$(GO) test -tags load -run '^$$' -bench . -benchtime $(BENCH_TURNS) -timeout 90m ./test/load
 
 .PHONY: stress
@@ -171,7 +171,7 @@ agent-cycles: # The agent in full: 1,000 starts and stops without a lost signal,
 .PHONY: bench-versus
 bench-versus: # coordsvc beside Kafka's consumer groups, and its steps beside a polled table
 	scripts/services install kafka
-	scripts/install postgresql psycopg released/c0572bf
+	scripts/install postgresql psycopg
 	$(GO) test -tags load -run '^$$' -bench Table -benchtime 1x ./test/load
 	$(GO) test -tags load -run '^$$' -bench . -benchtime 1x -timeout 20m ./test/load/versus
 

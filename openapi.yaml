@@ -391,8 +391,7 @@ paths:
       summary: Save checkpoints and the results of steps
       description: |
         This saves checkpoints like the field `checkpoints` of a heartbeat, but without the worker's lists of
-        subscriptions. It does not count as a heartbeat, and does not end a long poll. Use it while the heartbeats'
-        responses have `takes_results`, and send one request at a time.
+        subscriptions. It does not count as a heartbeat, and does not end a long poll. Send one request at a time.
       requestBody:
         required: true
         content:
@@ -1176,7 +1175,7 @@ paths:
       x-coordsvc-scopes: [viewer]
       x-coordsvc-binding: {covers: group, group: path.group}
       summary: Export a group with its checkpoints' former values
-      description: It adds `former_checkpoints` to the export. Older versions cannot import such a file.
+      description: It adds `former_checkpoints` to the export.
       responses:
         '200':
           description: The group.
@@ -4737,10 +4736,9 @@ components:
         saved:
           type: array
           description: |
-            The receipts for the heartbeat's `checkpoints`. Send a checkpoint again if it has no receipt. If the key is
-            absent although the heartbeat had checkpoints, this version of the service does not store checkpoints.
+            The receipts for the heartbeat's `checkpoints`. Send a checkpoint again if it has no receipt.
           items: {$ref: '#/components/schemas/CheckpointReceipt'}
-        takes_results: {type: boolean, description: "Sent with `serve`. True if the leader supports `POST /v1/results`, and the field `step` of a checkpoint."}
+        takes_results: {type: boolean, description: "Sent with `serve`, and always true."}
         checkpoint_wait_seconds:
           type: number
           format: double
@@ -4812,8 +4810,7 @@ components:
     GrantedCheckpoint:
       type: object
       description: |
-        What earlier owners have saved; empty if none has. It is left out once the subscription runs. If it is absent
-        before that, this version of the service keeps no checkpoints.
+        What earlier owners have saved; empty if none has. It is left out once the subscription runs.
       properties:
         json: {type: string, description: 'The value, as JSON text.'}
         continues:
@@ -5071,7 +5068,7 @@ components:
         checkpoints: {type: integer, description: "The checkpoints whose value changes."}
         pauses: {type: integer, description: "The pauses that are new."}
         running: {type: integer, description: 'The subscriptions that have an owner here.'}
-        former_checkpoints: {type: integer, description: 'The former values in the request. An older version ignores them, and omits this.'}
+        former_checkpoints: {type: integer, description: 'The former values in the request.'}
         needs_handoff: {type: boolean, description: "True if the export is from another cluster, whose fencing tokens may be higher. Call `POST /v1/leader/handoff` first, because a new leader derives higher tokens from its clock."}
     AcceptRequest:
       type: object
@@ -5255,6 +5252,7 @@ components:
             and `{version}`. `{from}` and `{to}` are times in RFC 3339, and `{from_ms}` and `{to_ms}` Unix milliseconds.
         if_updated_at:
           type: string
+          maxLength: 64
           description: >-
             Replace the workload only if its `updated_at` is still this time. An empty string requires that the group
             declares nothing. A dry run does not check this.

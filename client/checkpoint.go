@@ -10,12 +10,8 @@ import (
 // MaxCheckpoint is the maximum size of a checkpoint's JSON in bytes.
 const MaxCheckpoint = 1 << 10
 
-var (
-	// ErrLost means that a checkpoint may not be stored, because the handler no longer owns its subscription.
-	ErrLost = errors.New("client: the subscription has ended for this process")
-	// ErrNoCheckpoints means that the service is too old to store checkpoints.
-	ErrNoCheckpoints = errors.New("client: this version of coordsvc keeps no checkpoints; upgrade the service")
-)
+// ErrLost means that a checkpoint may not be stored, because the handler no longer owns its subscription.
+var ErrLost = errors.New("client: the subscription has ended for this process")
 
 // checkpoint is the checkpoint of one subscription under one fencing token. It is guarded by the worker's mutex.
 type checkpoint struct {
@@ -63,7 +59,7 @@ func (s *Share) withCheckpoint(do func(*checkpoint)) (err error) {
 		case s.w != nil && s.Token == 0:
 			err = errors.New("client: a staged share has no checkpoint before Share.Own")
 		case s.checkpoint == nil:
-			err = ErrNoCheckpoints
+			err = errors.New("client: coordsvc granted the subscription without its checkpoint")
 		default:
 			do(s.checkpoint)
 		}

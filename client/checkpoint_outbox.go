@@ -26,8 +26,6 @@ type outbox struct {
 	sender
 	// receiptAt is when the newest receipt arrived.
 	receiptAt time.Time
-	// ignored is true if the service has been rolled back to a version without checkpoints.
-	ignored bool
 }
 
 func newOutbox() outbox {
@@ -100,7 +98,7 @@ func (o *outbox) inherit(g *rest.Grant) *checkpoint {
 // forget drops the checkpoints that neither a handler nor the service needs.
 func (o *outbox) forget(s *shareSet) {
 	maps.DeleteFunc(o.byName, func(name string, c *checkpoint) bool {
-		return s.running[name] == nil && s.listed[name] != c.token && (!c.unsettled() || o.ignored)
+		return s.running[name] == nil && s.listed[name] != c.token && !c.unsettled()
 	})
 }
 
@@ -108,7 +106,7 @@ func (o *outbox) forget(s *shareSet) {
 // wait.
 func (o *outbox) unsavedStopped(s *shareSet) (names []string) {
 	for name := range o.unsettled {
-		if !o.ignored && s.running[name] == nil {
+		if s.running[name] == nil {
 			names = append(names, name)
 		}
 	}
@@ -151,7 +149,7 @@ func (o *outbox) selectForRequest(names []string) (saves []rest.CheckpointSave) 
 	for _, name := range names {
 		c := o.byName[name]
 		save := c.toSave(name)
-		if c.step.begun && o.takesResults {
+		if c.step.begun {
 			save.Step = c.step.report()
 		}
 		room -= encodedSize(&save)
@@ -190,18 +188,10 @@ func (c *checkpoint) toSave(name string) rest.CheckpointSave {
 
 // applyResponse applies the response to a heartbeat that had checkpoints.
 func (o *outbox) applyResponse(w *Worker, reply *rest.HeartbeatReply) {
-	if reply.Saved == nil && !o.ignored {
-		w.opts.Logger.Warn("this version of coordsvc keeps no checkpoints; upgrade the service")
-	}
-	o.ignored = reply.Saved == nil
 	if time.Since(o.failedAt) >= callPause {
 		o.failedAt = time.Time{}
 	}
-	if o.ignored {
-		clear(o.lost)
-	} else {
-		o.applyReceipts(w, *reply.Saved, reply.CheckpointWaitSeconds)
-	}
+	o.applyReceipts(w, *cmp.Or(reply.Saved, new([]rest.CheckpointReceipt)), reply.CheckpointWaitSeconds)
 }
 
 func (o *outbox) applyReceipts(w *Worker, receipts []rest.CheckpointReceipt, waitSeconds *float64) {

@@ -29,9 +29,8 @@ const overlookedAfter = 5 * time.Second
 
 // sender is the part of the outbox that decides when urgent checkpoints are sent, and in which kind of request.
 type sender struct {
-	// takesResults is true if the service supports steps, and has the separate endpoint for their results.
-	takesResults bool
-	calling      bool
+	// calling is true during a request to the endpoint for results.
+	calling bool
 	// failedAt is when a request to that endpoint last failed. It is reset once a heartbeat has delivered checkpoints
 	// after callPause.
 	failedAt time.Time
@@ -51,23 +50,7 @@ func (s *sender) untilDue() time.Duration {
 	return max(wait, time.Until(s.notBefore))
 }
 
-func (s *sender) usesCall() bool { return s.takesResults && s.failedAt.IsZero() }
-
-// updateServiceSupport records whether the service accepts step results. After an upgrade of the service, it reports
-// all steps again.
-func (o *outbox) updateServiceSupport(w *Worker, takesResults bool) {
-	upgraded := takesResults && !o.takesResults
-	o.takesResults = takesResults
-	if !upgraded {
-		return
-	}
-	o.requestSend(w, gathered) // heartbeats no longer carry urgent checkpoints
-	for _, r := range w.shares.running {
-		if r.loop != nil {
-			r.loop.queueReport(gathered)
-		}
-	}
-}
+func (s *sender) usesCall() bool { return s.failedAt.IsZero() }
 
 // requestSend schedules a request with the urgent checkpoints, at the given interval after the last one.
 func (o *outbox) requestSend(w *Worker, pace time.Duration) {

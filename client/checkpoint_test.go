@@ -3,6 +3,7 @@ package client_test
 import (
 	"context"
 	"maps"
+	"net/http"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -13,6 +14,8 @@ import (
 
 	"github.com/coordsvc/coordsvc/client"
 )
+
+const resultsPath = "/v1/results"
 
 // saver is a placer that stores checkpoints.
 type saver struct {
@@ -38,6 +41,9 @@ func runSaver(t *testing.T, handler client.Handler, checkpoint object, granted .
 			return place(r)
 		}
 		receipts := s.store(saves)
+		if r.path == resultsPath {
+			return http.StatusOK, object{"saved": receipts}
+		}
 		r.path = "/v1/heartbeats" // the service does not hold a receipt back
 		status, reply := place(r)
 		reply.(object)["saved"] = receipts
@@ -150,9 +156,9 @@ func TestFlush_ReturnsTheRefusalOfItsOwnSave(t *testing.T) {
 	})
 }
 
-func TestFlush_FailsOnAServiceWithoutCheckpoints(t *testing.T) {
+func TestFlush_FailsIfTheGrantHasNoCheckpoint(t *testing.T) {
 	withShare(t, nil, func(t *testing.T, _ *saver, share *client.Share) {
-		assert.ErrorIs(t, share.Flush(t.Context()), client.ErrNoCheckpoints)
+		assert.ErrorContains(t, share.Flush(t.Context()), "without its checkpoint")
 	})
 }
 
@@ -189,10 +195,10 @@ func TestDrain_WaitsForTheLastCheckpointsWhileTheServiceStoresSome(t *testing.T)
 			for _, name := range []string{"p-0", "p-1", "p-2", "p-3"} {
 				serve = append(serve, object{"subscription": name, "fencing_token": 5, "checkpoint": object{}})
 			}
-			s.list = object{"serve": serve, "revision": 5, "etag": "e", "takes_results": true}
+			s.list = object{"serve": serve, "revision": 5, "etag": "e"}
 			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 			defer cancel()
-			empty := object{"serve": []object{}, "revision": 6, "etag": "f", "takes_results": true}
+			empty := object{"serve": []object{}, "revision": 6, "etag": "f"}
 			context.AfterFunc(ctx, func() { s.locked(func() { s.list = empty }) })
 			options := s.options()
 			options.DrainTimeout = c.drain

@@ -54,19 +54,18 @@ func (w *Worker) takeOver(ctx context.Context) {
 	retry := newBackoff(assumedInterval)
 	seen := &rest.OrphanList{}
 	for {
-		won := false
 		list, err := w.awaitWork(ctx, seen)
 		if err == nil {
-			won, err = w.claimOrphans(ctx, list.Items)
+			err = w.claimOrphans(ctx, list.Items)
 		}
 		if err != nil && ctx.Err() == nil {
 			w.opts.Logger.Warn("cannot list orphans", "instance_id", w.InstanceID(), "error", err)
 		}
 		pause := minHeartbeatGap
-		if err == nil && (won || list.Version != nil) {
+		if err == nil {
 			retry.Reset()
 			seen = list
-		} else { // an older service responds at once while any orphan is open, so back off
+		} else {
 			pause = max(retry.NextBackOff(), retryAfter(err))
 		}
 		if !sleep(ctx, pause) {
@@ -75,8 +74,8 @@ func (w *Worker) takeOver(ctx context.Context) {
 	}
 }
 
-// claimOrphans claims the orphans that the TakeOver callback accepts, and reports whether it got any.
-func (w *Worker) claimOrphans(ctx context.Context, orphans []rest.Orphan) (won bool, err error) {
+// claimOrphans claims the orphans that the TakeOver callback accepts.
+func (w *Worker) claimOrphans(ctx context.Context, orphans []rest.Orphan) error {
 	names := make([]string, len(orphans))
 	for i := range orphans {
 		names[i] = orphans[i].Subscription
@@ -93,13 +92,12 @@ func (w *Worker) claimOrphans(ctx context.Context, orphans []rest.Orphan) (won b
 		_, err := w.Claim(ctx, name)
 		switch {
 		case err == nil:
-			won = true
 			sleep(ctx, betweenClaims)
 		case refusalOf(err) == nil:
-			return won, err
+			return err
 		} // another peer was faster
 	}
-	return won, nil
+	return nil
 }
 
 // awaitClaims sends a heartbeat as soon as a claim becomes ready. Its response leads to OnClaim.

@@ -224,28 +224,12 @@ func (w *Worker) sendFinalNotification(life context.Context) {
 	for {
 		err := w.sendShutdown(ctx, time.Now())
 		if err == nil {
-			w.sendEmptyHeartbeat(ctx)
 			return
 		}
 		if !sleep(ctx, retry.NextBackOff()) {
 			w.opts.Logger.Warn("final notification not accepted", "instance_id", w.InstanceID(), "error", err)
 			return
 		}
-	}
-}
-
-// sendEmptyHeartbeat repeats "finished" in the form that version 4dae72d of the service understands.
-func (w *Worker) sendEmptyHeartbeat(ctx context.Context) {
-	w.mu.Lock()
-	finished := w.state.finished
-	w.mu.Unlock()
-	if finished {
-		m := w.buildHeartbeat()
-		m.Subscriptions = &[]string{}
-		m.Pending = nil
-		m.InFlightCount = new(int64(0))
-		// Without it, that version waits for a heartbeat timeout.
-		_, _ = w.sendPlain(ctx, m, requestTimeouts{limit: w.replicas.timeout})
 	}
 }
 

@@ -46,12 +46,6 @@ func TestDrain_TheEndOfTheContextIsAnnouncedAccompaniedAndSealed(t *testing.T) {
 		assert.InDelta(t, 20, notices[0].body["drain_timeout_seconds"], 0.001)
 		assert.Equal(t, []string{"invoices"}, names(notices[0].body["subscriptions"]))
 		assert.InDelta(t, 4, notices[0].body["in_flight_count"], 0)
-		beats := n.beats()
-		assert.Equal(t, []any{}, beats[len(beats)-1].body["subscriptions"])
-		assert.InDelta(t, 0, beats[len(beats)-1].body["in_flight_count"], 0, "for an older service")
-		for _, b := range beats[:len(beats)-1] {
-			assert.False(t, b.body["in_flight_count"] == 0.0 && len(names(b.body["subscriptions"])) == 0, "%v", b)
-		}
 		last := notices[1]
 		assert.Equal(t, 19*time.Second, last.at)
 		assert.Equal(t, true, last.body["finished"])
@@ -90,7 +84,7 @@ func TestDrain_AWorkerThatIsOverdueGoesOnBeating(t *testing.T) {
 		end()
 		<-w.Done()
 		assert.Equal(t, 29*time.Second, time.Since(n.began))
-		assert.Len(t, n.beats(), 7)
+		assert.Len(t, n.beats(), 6)
 		assert.Equal(t, []string{"invoices"}, names(n.beats()[5].body["pending"]), "or the service takes it back")
 	})
 }

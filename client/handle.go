@@ -242,11 +242,7 @@ func (w *Worker) callSafely(name string, call func()) {
 func (w *Worker) callWithRecover(name string, call func() error) (err error) {
 	defer func() {
 		if p := recover(); p != nil {
-			err = fmt.Errorf("%s: panic: %v", name, p)
-			// A string can be found in the source, but any other value needs its location.
-			if _, worded := p.(string); !worded {
-				err = fmt.Errorf("%s: panic: %.120s%s", name, fmt.Sprint(p), placeOfPanic())
-			}
+			err = fmt.Errorf("%s: panic: %.120s%s", name, fmt.Sprint(p), placeOfPanic())
 			w.opts.Logger.Error("a handler panicked", "handler", name, "panic", fmt.Sprint(p),
 				"stack", string(debug.Stack()))
 		}

@@ -210,14 +210,15 @@ func TestHandle_ASlowHandlerHoldsUpNoHeartbeatAndHearsTheNewestNext(t *testing.T
 	})
 }
 
-func TestTakeOver_AWorkerTakesOverWhatItWouldServeAndBacksOffFromTheRest(t *testing.T) {
+func TestTakeOver_AWorkerTakesOverWhatItWouldServeAndBacksOffInAnOutage(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n, called := newNetwork(), &calls{}
 		left := []object{{"subscription": "mine"}, {"subscription": "not mine"}}
 		n.set("a", func(r request) (int, any) {
 			switch r.path {
 			case "/v1/orphans":
-				return http.StatusOK, object{"items": left, "next_cursor": nil, "total": len(left)}
+				time.Sleep(5 * time.Second) // the list does not change during the wait
+				return http.StatusOK, object{"items": left, "next_cursor": nil, "total": len(left), "version": "1"}
 			case "/v1/claims":
 				called.add(r.body["subscription"].(string))
 				if len(called.all()) == 1 {
@@ -234,8 +235,6 @@ func TestTakeOver_AWorkerTakesOverWhatItWouldServeAndBacksOffFromTheRest(t *test
 		pass(time.Minute)
 		assert.Equal(t, []string{"mine", "mine"}, called.all())
 		assert.Less(t, len(n.to("/v1/orphans")), 30)
-		n.set("a", serving(nil)) // a service without that call, then none
-		pass(time.Minute)
 		n.set("a", nil)
 		before := len(n.to("/v1/orphans"))
 		pass(time.Minute)

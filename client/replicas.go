@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/client/rest"
+	"github.com/coordsvc/coordsvc/internal/model/plaintext"
 	"github.com/coordsvc/coordsvc/internal/transport/certs"
 	"github.com/coordsvc/coordsvc/internal/transport/redial"
 )
@@ -90,7 +91,7 @@ func authorize(token, file string) rest.RequestEditorFn {
 			if err != nil {
 				return fmt.Errorf("read the token: %w", err)
 			}
-			text = bytes.TrimPrefix(text, []byte("\ufeff")) // some editors on Windows write a byte order mark
+			text = plaintext.Decode(text)
 			value = string(bytes.TrimSpace(text))
 		}
 		if value != "" {

@@ -37,7 +37,7 @@ type Share struct {
 	reports  int64
 	work     rest.Work
 	deadline time.Time
-	// checkpoint is nil while the share is being prepared, and if the service is too old to store checkpoints.
+	// checkpoint is nil while the share is being prepared.
 	checkpoint *checkpoint
 	// asked is closed when the handler should stop, and cancelled is closed when its context ends. limitedBy names the
 	// setting that determines the time between the two.
@@ -144,7 +144,7 @@ func (s *Share) describeWork() rest.Work {
 		return s.work
 	}
 	s.countReport()
-	known := s.loop.takesResults() && s.checkpoint.settled > 0 && s.checkpoint.refusal == ""
+	known := s.checkpoint.settled > 0 && s.checkpoint.refusal == ""
 	if known && s.work.Position == nil {
 		return rest.Work{Load: s.work.Load}
 	}

@@ -131,10 +131,10 @@ func TestRun_RefusesWhatFailsUntilItIsOffTheList(t *testing.T) {
 			"panics":  func(context.Context, *client.Share) error { panic("nil map") },
 		})()
 		p.give(2, "continue", tokens{"fails": 2, "returns": 2, "panics": 2})
-		assert.Equal(t, object{
-			"fails": "no table", "returns": "the handler returned before its context ended",
-			"panics": "panics: panic: nil map",
-		}, p.newest()["cannot"])
+		cannot := p.newest()["cannot"].(object)
+		assert.Equal(t, "no table", cannot["fails"])
+		assert.Equal(t, "the handler returned before its context ended", cannot["returns"])
+		assert.Regexp(t, `^panics: panic: nil map \(run_test.go:\d+\)$`, cannot["panics"])
 		p.give(3, "continue", nil)
 		assert.Empty(t, p.newest()["cannot"])
 	})
@@ -225,14 +225,5 @@ func TestRun_ReturnsWhatKeepsItFromStarting(t *testing.T) {
 		} {
 			assert.ErrorContains(t, client.Run(t.Context(), p.options(), handlers), want)
 		}
-	})
-}
-
-func TestRun_StaysAliveOnAServiceWithoutHeldHeartbeats(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		p := &placer{network: newNetwork("a")}
-		defer p.run(t, map[string]client.Handler{"s": p.handler(0)})()
-		p.after(time.Minute - time.Second)
-		assert.Len(t, p.to("/v1/heartbeats"), 12)
 	})
 }

@@ -93,7 +93,7 @@ func (s *shareSet) keepConfigs(grants []rest.Grant) {
 
 // addToHeartbeat fills in the heartbeat's fields for placed work.
 func (s *shareSet) addToHeartbeat(m *rest.HeartbeatRequest, o *Options) {
-	pending := append([]string{}, slices.DeleteFunc(s.outbox.unsavedStopped(s), s.mustOmit)...)
+	pending := append([]string{}, s.outbox.unsavedStopped(s)...)
 	var unproved []string
 	prepared := []string{}
 	work := map[string]rest.Work{}
@@ -138,12 +138,6 @@ func (s *shareSet) addToHeartbeat(m *rest.HeartbeatRequest, o *Options) {
 	m.CrashCause = nilIfZero(clipReason(o.CrashCause))
 }
 
-// mustOmit reports whether a lost subscription must be left out of the heartbeat. Release c0572bf would reject a
-// heartbeat that lists it in addition to a full list.
-func (s *shareSet) mustOmit(name string) bool {
-	return !s.outbox.takesResults && len(s.listed) > 0 && s.listed[name] == 0 && s.stops[name].FencingToken == 0
-}
-
 // applyList applies the subscription list of a response. The caller must hold the worker's mutex, and must have stored
 // the response.
 func (w *Worker) applyList(reply *rest.HeartbeatReply) {
@@ -161,7 +155,6 @@ func (w *Worker) applyList(reply *rest.HeartbeatReply) {
 			s.stops[order.Subscription] = order
 		}
 		s.keepConfigs(*reply.Serve)
-		s.outbox.updateServiceSupport(w, *cmp.Or(reply.TakesResults, new(false)))
 		s.outbox.recordLostGrants(s)
 		s.outbox.adopt(*reply.Serve)
 		s.outbox.forget(s)

@@ -3,7 +3,6 @@ package client
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"log/slog"
 	"sync"
@@ -58,10 +57,9 @@ func (l *stepLoop) run(ctx context.Context) error {
 	if _, err := l.Own(ctx); err != nil {
 		return err
 	}
-	if !l.awaitCheckpoints(ctx) {
-		return nil
+	if err := l.withCheckpoint(l.initSchedule); err != nil {
+		return err
 	}
-	l.locked(l.initSchedule)
 	l.Ready()
 	for l.awaitTime(ctx) && l.awaitSlot(ctx) {
 		a, err := l.runStep(ctx)
@@ -79,25 +77,6 @@ func (l *stepLoop) run(ctx context.Context) error {
 	return nil
 }
 
-// awaitCheckpoints waits until the service supports checkpoints, so that a step does not start from nothing on an older
-// service. Meanwhile the subscription does not count as served.
-func (l *stepLoop) awaitCheckpoints(ctx context.Context) (goesOn bool) {
-	missing := func() bool { return errors.Is(l.withCheckpoint(func(*checkpoint) {}), ErrNoCheckpoints) }
-	if missing() {
-		l.logger().Warn("this version of coordsvc keeps no checkpoints; upgrade the service, and the step starts")
-		l.locked(func() {
-			l.starting = true
-			l.w.reconcileHandler(l.Subscription)
-		})
-	}
-	for missing() {
-		if !l.Sleep(ctx, time.Second) {
-			return false
-		}
-	}
-	return true
-}
-
 func (l *stepLoop) logger() *slog.Logger {
 	if l.w == nil {
 		return slog.New(slog.DiscardHandler)
@@ -105,16 +84,14 @@ func (l *stepLoop) logger() *slog.Logger {
 	return l.w.opts.Logger.With("subscription", l.Subscription)
 }
 
-// initSchedule continues the schedule of earlier owners. For a first step it also reports the due time, so that
-// restarts cannot keep postponing it. The caller must hold the worker's mutex.
-func (l *stepLoop) initSchedule() {
-	c := l.checkpoint
+// initSchedule continues the schedule of earlier owners. It reports the due time at once, so that restarts
+// cannot keep postponing a first step. The caller must hold the worker's mutex.
+func (l *stepLoop) initSchedule(c *checkpoint) {
 	r := &c.step
 	l.loop = l
 	l.record = r
 	r.continueSchedule(l.opts, c.steppedAt)
-	isFirst := r.every > 0 && r.due.IsZero()
-	if isFirst {
+	if isFirst := r.every > 0 && r.due.IsZero(); isFirst {
 		r.due = time.Now()
 		if l.w != nil {
 			r.due = r.due.Add(l.w.shares.firsts.delay(r.every, c.steppedAt))
@@ -125,12 +102,8 @@ func (l *stepLoop) initSchedule() {
 	l.wakeAt = r.due
 	l.countReport()
 	l.unproved = r.errors > 0 || !r.due.After(time.Now())
-	if isFirst || l.takesResults() {
-		l.queueReport(gathered)
-	}
+	l.queueReport(gathered)
 }
-
-func (l *stepLoop) takesResults() bool { return l.w != nil && l.w.shares.outbox.takesResults }
 
 // queueReport schedules the step's record to be sent. The caller must hold the worker's mutex.
 func (l *stepLoop) queueReport(pace time.Duration) {

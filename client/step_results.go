@@ -42,7 +42,7 @@ func (l *stepLoop) recordSuccess(a *attempt) {
 	}
 	l.wakeAt = r.due
 	l.unproved = false
-	if r.every > 0 || l.takesResults() && (awaited || time.Since(l.toldAt) >= quietSuccesses) {
+	if r.every > 0 || awaited || time.Since(l.toldAt) >= quietSuccesses {
 		l.toldAt = time.Now()
 		l.queueReport(pace)
 	}
@@ -77,10 +77,8 @@ func (l *stepLoop) recordCancelled() {
 		return
 	}
 	l.logger().Warn("step was cut, and will be repeated", "by", l.limitedBy)
-	if l.takesResults() {
-		l.record.cutBy = l.limitedBy
-		l.queueReport(atOnce)
-	}
+	l.record.cutBy = l.limitedBy
+	l.queueReport(atOnce)
 }
 
 // shouldRetry records a step's error, and reports whether the step is retried on this worker. The run fails only once
@@ -120,12 +118,8 @@ func (l *stepLoop) awaitConfirmation(ctx context.Context, deadline time.Time) bo
 	defer cancel()
 	for {
 		var c checkpoint
-		var ignored bool
-		l.locked(func() {
-			c = *l.checkpoint
-			ignored = l.w.shares.outbox.ignored
-		})
-		if !c.unsettled() || ignored {
+		l.locked(func() { c = *l.checkpoint })
+		if !c.unsettled() {
 			return true
 		}
 		select {

@@ -111,11 +111,10 @@ func TestStep_GathersItsResultsAndFallsBackToHeartbeats(t *testing.T) {
 			s := runSaver(t, step, object{}, "p-0")
 			var calls, carriers atomic.Int32
 			others := s.answers["a"]
-			s.locked(func() { s.list["takes_results"] = true })
 			s.set("a", func(r request) (int, any) {
 				saves, _ := r.body["checkpoints"].([]any)
 				switch {
-				case r.path != "/v1/results":
+				case r.path != resultsPath:
 					carriers.Add(int32(len(saves)))
 					return others(r)
 				case status != http.StatusOK:
@@ -176,7 +175,7 @@ func TestStep_SendsAnErrorAndItsChosenTimeAlsoDuringAStop(t *testing.T) {
 		pass(time.Minute)
 		stops := []object{{"subscription": "p-0", "fencing_token": 5, "reason": "moved"}}
 		s.locked(func() {
-			s.list = object{"serve": []object{}, "stop": stops, "revision": 6, "etag": "e", "takes_results": true}
+			s.list = object{"serve": []object{}, "stop": stops, "revision": 6, "etag": "e"}
 		})
 		pass(time.Minute)
 		s.locked(func() {
@@ -198,9 +197,8 @@ func TestStep_LeavesPlainSavesTheirTurnOnASlowStore(t *testing.T) {
 			return idle(ctx, share)
 		}, object{}, "p-0", "p-1")
 		others := s.answers["a"]
-		s.locked(func() { s.list["takes_results"] = true })
 		s.set("a", func(r request) (int, any) {
-			if r.path != "/v1/results" {
+			if r.path != resultsPath {
 				return others(r)
 			}
 			saved := s.store(r.body["checkpoints"].([]any))

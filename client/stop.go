@@ -88,11 +88,8 @@ func (s *shareSet) stopOrderFor(r *runningHandler) rest.Stop {
 	return rest.Stop{Reason: StopLost}
 }
 
-// hasLongDrain reports whether the user has set a longer drain timeout than the default, and the service is new enough
-// not to raise an alarm for a step that uses it.
-func (w *Worker) hasLongDrain() bool {
-	return w.opts.DrainTimeout > DefaultDrainTimeout && w.shares.outbox.takesResults
-}
+// hasLongDrain reports whether the user has set a longer drain timeout than the default.
+func (w *Worker) hasLongDrain() bool { return w.opts.DrainTimeout > DefaultDrainTimeout }
 
 // graceOf returns how much longer a handler may run, and the setting that imposes that limit. The caller must hold the
 // worker's mutex.
@@ -152,7 +149,7 @@ func (w *Worker) askToStop(r *runningHandler, order rest.Stop) {
 	r.why.Deadline = deadline
 	r.limitedBy = setting
 	r.stopping = true
-	if l := r.loop; l != nil && l.stepping && setting != "" && l.takesResults() {
+	if l := r.loop; l != nil && l.stepping && setting != "" {
 		l.record.stopBy = deadline
 		l.queueReport(atOnce)
 	}

@@ -1276,8 +1276,7 @@ type FormerCheckpointList struct {
 
 // Grant defines model for Grant.
 type Grant struct {
-	// Checkpoint What earlier owners have saved; empty if none has. It is left out once the subscription runs. If it is absent
-	// before that, this version of the service keeps no checkpoints.
+	// Checkpoint What earlier owners have saved; empty if none has. It is left out once the subscription runs.
 	Checkpoint *GrantedCheckpoint `json:"checkpoint,omitempty"`
 
 	// Config A member's config. It is left out once the subscription runs, so keep it with the token.
@@ -1291,8 +1290,7 @@ type Grant struct {
 	Subscription string `json:"subscription"`
 }
 
-// GrantedCheckpoint What earlier owners have saved; empty if none has. It is left out once the subscription runs. If it is absent
-// before that, this version of the service keeps no checkpoints.
+// GrantedCheckpoint What earlier owners have saved; empty if none has. It is left out once the subscription runs.
 type GrantedCheckpoint struct {
 	// Continues Set if this worker's previous run was cut off, to that run's token. If the process still has that run's
 	// checkpoint in memory, it is newer, so use it instead of `json`.
@@ -1500,8 +1498,7 @@ type HeartbeatReply struct {
 	// absent, this is the new revision of the list that you already have.
 	Revision *int64 `json:"revision,omitempty"`
 
-	// Saved The receipts for the heartbeat's `checkpoints`. Send a checkpoint again if it has no receipt. If the key is
-	// absent although the heartbeat had checkpoints, this version of the service does not store checkpoints.
+	// Saved The receipts for the heartbeat's `checkpoints`. Send a checkpoint again if it has no receipt.
 	Saved *[]CheckpointReceipt `json:"saved,omitempty"`
 
 	// Serve For a worker that sends `can_serve`, the complete list of subscriptions that it should run. Start the
@@ -1520,7 +1517,7 @@ type HeartbeatReply struct {
 	// lost, and must be stopped at once.
 	Stop *[]Stop `json:"stop,omitempty"`
 
-	// TakesResults Sent with `serve`. True if the leader supports `POST /v1/results`, and the field `step` of a checkpoint.
+	// TakesResults Sent with `serve`, and always true.
 	TakesResults *bool `json:"takes_results,omitempty"`
 
 	// VersionFailing True if runs keep failing on the sender's version during its rollout, and otherwise absent. Fail a readiness probe then, so that the rollout pauses.
@@ -1629,7 +1626,7 @@ type ImportReply struct {
 	// Checkpoints The checkpoints whose value changes.
 	Checkpoints int `json:"checkpoints"`
 
-	// FormerCheckpoints The former values in the request. An older version ignores them, and omits this.
+	// FormerCheckpoints The former values in the request.
 	FormerCheckpoints *int `json:"former_checkpoints,omitempty"`
 
 	// Members The members that are new, or whose config changes.
@@ -4618,8 +4615,7 @@ type ClientInterface interface {
 	// PostResultsWithBody Save checkpoints and the results of steps
 	//
 	// This saves checkpoints like the field `checkpoints` of a heartbeat, but without the worker's lists of
-	// subscriptions. It does not count as a heartbeat, and does not end a long poll. Use it while the heartbeats'
-	// responses have `takes_results`, and send one request at a time.
+	// subscriptions. It does not count as a heartbeat, and does not end a long poll. Send one request at a time.
 	//
 	// Takes any type of body and a specified content type.
 	//
@@ -4629,8 +4625,7 @@ type ClientInterface interface {
 	// PostResults Save checkpoints and the results of steps
 	//
 	// This saves checkpoints like the field `checkpoints` of a heartbeat, but without the worker's lists of
-	// subscriptions. It does not count as a heartbeat, and does not end a long poll. Use it while the heartbeats'
-	// responses have `takes_results`, and send one request at a time.
+	// subscriptions. It does not count as a heartbeat, and does not end a long poll. Send one request at a time.
 	//
 	// Takes a body of the `application/json` content type.
 	//
@@ -4931,7 +4926,7 @@ type ClientInterface interface {
 
 	// ExportGroupWithFormer Export a group with its checkpoints' former values
 	//
-	// It adds `former_checkpoints` to the export. Older versions cannot import such a file.
+	// It adds `former_checkpoints` to the export.
 	//
 	// Corresponds with GET /v1/workloads/{group}/export-with-former (the `ExportGroupWithFormer` operationId).
 	ExportGroupWithFormer(ctx context.Context, group GroupPath, reqEditors ...RequestEditorFn) (*http.Response, error)
@@ -6549,8 +6544,7 @@ func (c *Client) ApplyPlan(ctx context.Context, id IDPath, reqEditors ...Request
 // PostResultsWithBody Save checkpoints and the results of steps
 //
 // This saves checkpoints like the field `checkpoints` of a heartbeat, but without the worker's lists of
-// subscriptions. It does not count as a heartbeat, and does not end a long poll. Use it while the heartbeats'
-// responses have `takes_results`, and send one request at a time.
+// subscriptions. It does not count as a heartbeat, and does not end a long poll. Send one request at a time.
 //
 // Takes any type of body and a specified content type.
 //
@@ -6570,8 +6564,7 @@ func (c *Client) PostResultsWithBody(ctx context.Context, contentType string, bo
 // PostResults Save checkpoints and the results of steps
 //
 // This saves checkpoints like the field `checkpoints` of a heartbeat, but without the worker's lists of
-// subscriptions. It does not count as a heartbeat, and does not end a long poll. Use it while the heartbeats'
-// responses have `takes_results`, and send one request at a time.
+// subscriptions. It does not count as a heartbeat, and does not end a long poll. Send one request at a time.
 //
 // Takes a body of the `application/json` content type.
 //
@@ -7182,7 +7175,7 @@ func (c *Client) ExportGroup(ctx context.Context, group GroupPath, reqEditors ..
 
 // ExportGroupWithFormer Export a group with its checkpoints' former values
 //
-// It adds `former_checkpoints` to the export. Older versions cannot import such a file.
+// It adds `former_checkpoints` to the export.
 //
 // Corresponds with GET /v1/workloads/{group}/export-with-former (the `ExportGroupWithFormer` operationId).
 func (c *Client) ExportGroupWithFormer(ctx context.Context, group GroupPath, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -14003,8 +13996,7 @@ type ClientWithResponsesInterface interface {
 	// PostResultsWithBodyWithResponse Save checkpoints and the results of steps
 	//
 	// This saves checkpoints like the field `checkpoints` of a heartbeat, but without the worker's lists of
-	// subscriptions. It does not count as a heartbeat, and does not end a long poll. Use it while the heartbeats'
-	// responses have `takes_results`, and send one request at a time.
+	// subscriptions. It does not count as a heartbeat, and does not end a long poll. Send one request at a time.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -14014,8 +14006,7 @@ type ClientWithResponsesInterface interface {
 	// PostResultsWithResponse Save checkpoints and the results of steps
 	//
 	// This saves checkpoints like the field `checkpoints` of a heartbeat, but without the worker's lists of
-	// subscriptions. It does not count as a heartbeat, and does not end a long poll. Use it while the heartbeats'
-	// responses have `takes_results`, and send one request at a time.
+	// subscriptions. It does not count as a heartbeat, and does not end a long poll. Send one request at a time.
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -14348,7 +14339,7 @@ type ClientWithResponsesInterface interface {
 
 	// ExportGroupWithFormerWithResponse Export a group with its checkpoints' former values
 	//
-	// It adds `former_checkpoints` to the export. Older versions cannot import such a file.
+	// It adds `former_checkpoints` to the export.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -27246,8 +27237,7 @@ func (c *ClientWithResponses) ApplyPlanWithResponse(ctx context.Context, id IDPa
 // PostResultsWithBodyWithResponse Save checkpoints and the results of steps
 //
 // This saves checkpoints like the field `checkpoints` of a heartbeat, but without the worker's lists of
-// subscriptions. It does not count as a heartbeat, and does not end a long poll. Use it while the heartbeats'
-// responses have `takes_results`, and send one request at a time.
+// subscriptions. It does not count as a heartbeat, and does not end a long poll. Send one request at a time.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -27263,8 +27253,7 @@ func (c *ClientWithResponses) PostResultsWithBodyWithResponse(ctx context.Contex
 // PostResultsWithResponse Save checkpoints and the results of steps
 //
 // This saves checkpoints like the field `checkpoints` of a heartbeat, but without the worker's lists of
-// subscriptions. It does not count as a heartbeat, and does not end a long poll. Use it while the heartbeats'
-// responses have `takes_results`, and send one request at a time.
+// subscriptions. It does not count as a heartbeat, and does not end a long poll. Send one request at a time.
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -27783,7 +27772,7 @@ func (c *ClientWithResponses) ExportGroupWithResponse(ctx context.Context, group
 
 // ExportGroupWithFormerWithResponse Export a group with its checkpoints' former values
 //
-// It adds `former_checkpoints` to the export. Older versions cannot import such a file.
+// It adds `former_checkpoints` to the export.
 //
 // Returns a wrapper object for the known response body format(s).
 //

@@ -89,7 +89,6 @@ func startChild(o *Options, environ []string) (*child, error) {
 		AfterAgent:   childGraceAfterAgentDeath,
 	}
 	spec.Recycle = o.Recycle && (len(o.Each) == 0 || o.List.Path != "") // see awaitLast
-	spec.MayDetach = o.Once
 	spec.KeepStderr = o.ReportStderr
 	spec.AfterKeeper = syscall.SIGKILL
 	if !o.Managed() {

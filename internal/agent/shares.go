@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/client"
+	"github.com/coordsvc/coordsvc/internal/model/plaintext"
 )
 
 // shareEndpoint is the local HTTP server for the programs of Options.Each. Each run has its own path, so a program that
@@ -184,4 +185,4 @@ func reportLoad(share *client.Share, text []byte) error {
 }
 
 // trimmed removes a byte order mark, and white space at both ends.
-func trimmed(text []byte) []byte { return bytes.TrimSpace(bytes.TrimPrefix(text, []byte("\ufeff"))) }
+func trimmed(text []byte) []byte { return bytes.TrimSpace(plaintext.Decode(text)) }

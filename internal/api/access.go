@@ -112,32 +112,9 @@ func (a *API) authorizeRouted(c echo.Context, operation string, request any) err
 	}
 	call := a.rules[operation]
 	s, _ := a.subjectOf(&call.Binding, request) // authorize or the handler reports an unknown record
-	if p.AddsUp {
-		p = p.For(call.Scopes...)
-		p.Scope = cmp.Or(p.ScopeIn(s.group, call.Scopes...), p.Scope)
-		c.SetRequest(r.WithContext(auth.With(r.Context(), p)))
-	}
-	return a.withHint(r, operation, s.group, err)
-}
-
-// withHint adds advice to a 403 error if a line in the token file would grant the missing right.
-func (a *API) withHint(r *http.Request, operation, group string, err error) error {
-	p := auth.From(r.Context())
-	if err == nil || p.Entries == nil {
-		return err
-	}
-	call := a.rules[operation]
-	gains := p.WouldGain(group, call.Scopes...)
-	if no, is := errors.AsType[*forbiddenError](err); is {
-		anyGroup := group == "" && (call.Binding.Narrows || call.Binding.Covers == contract.Nothing)
-		inScope := func(e auth.Principal) bool { return a.mayCall(operation, e.Scope) }
-		if gains || anyGroup && slices.ContainsFunc(p.Entries, inScope) {
-			return &forbiddenError{no.reason, no.detail + auth.AddUpHint}
-		}
-	}
-	if gains && errors.Is(err, model.ErrOtherGroup) {
-		return fmt.Errorf("%w.%s", err, auth.AddUpHint)
-	}
+	p = p.For(call.Scopes...)
+	p.Scope = cmp.Or(p.ScopeIn(s.group, call.Scopes...), p.Scope)
+	c.SetRequest(r.WithContext(auth.With(r.Context(), p)))
 	return err
 }
 
@@ -168,7 +145,7 @@ func (a *API) authorizeHeartbeat(r *http.Request, operation string, hb *model.He
 		err = a.checkBinding(p, &a.rules[operation].Binding, s)
 	}
 	if err != nil {
-		return a.withHint(r, operation, s.group, err)
+		return err
 	}
 	return a.limitInstance(r, operation, s)
 }

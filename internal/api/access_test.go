@@ -36,7 +36,7 @@ func (d door) Authenticate(r *http.Request) (auth.Principal, error) {
 		for _, letter := range picked {
 			matched = append(matched, d.Tokens().Identities()[letter-'a'])
 		}
-		return d.Tokens().PrincipalOf("oidc:"+picked, matched), nil
+		return auth.PrincipalOf("oidc:"+picked, matched), nil
 	}
 	return d.Identify(token)
 }

@@ -15,6 +15,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/api/apigen"
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/model/plaintext"
 	"github.com/coordsvc/coordsvc/internal/model/wire"
 )
 
@@ -118,7 +119,7 @@ func (b *bodyReader) read(w http.ResponseWriter, r *http.Request, limit int64, b
 		case err == nil && int64(len(buf.data)) != r.ContentLength:
 			continue
 		case err == nil || errors.Is(err, io.EOF):
-			buf.data = wire.WithoutByteOrderMark(buf.data)
+			buf.data = plaintext.Decode(buf.data)
 			return nil
 		}
 		var tooLarge *http.MaxBytesError
@@ -156,14 +157,10 @@ func checkContentType(h http.Header) error {
 	if declared == "" {
 		return &mediaError{"Send Content-Type: application/json."}
 	}
-	kind, params, err := mime.ParseMediaType(declared)
+	kind, _, err := mime.ParseMediaType(declared)
 	if err != nil ||
 		kind != "application/json" && (!strings.HasPrefix(kind, "application/") || !strings.HasSuffix(kind, "+json")) {
 		return &mediaError{fmt.Sprintf("Send Content-Type: application/json, not %q.", declared)}
-	}
-	charset := params["charset"]
-	if !slices.Contains([]string{"", "utf-8", "utf8", "us-ascii"}, strings.ToLower(charset)) {
-		return &mediaError{fmt.Sprintf("Send the body in UTF-8, not in %q.", charset)}
 	}
 	return nil
 }

@@ -33,8 +33,7 @@ func (a *API) applyContract(next apigen.StrictHandlerFunc, operation string) api
 				return a.longPoll(c, wait.Elem().String(), func() (any, error) { return next(c, request) })
 			}
 		}
-		response, err := next(c, request)
-		return response, a.withHint(r, operation, "", err)
+		return next(c, request)
 	}
 }
 

@@ -78,7 +78,6 @@ func parseCandidate(inQuery, inBody *string, name, identity string) (coordinator
 	var wrong wire.Fields
 	if t.Group == "" && inBody != nil {
 		t.Group = wrong.Group(inBody)
-		t.GroupInBody = true
 	}
 	return t, wrong.Err()
 }

@@ -33,8 +33,8 @@ func (a *API) events(w http.ResponseWriter, r *http.Request, params apigen.ListE
 	}
 	var wrong wire.Fields
 	filter.Since = wrong.Time("/since", restorePlusSign(params.Since))
-	if wrong.Err() != nil { // an invalid value is not an error, because version e4b7771 ignored this parameter
-		addWarning(w.Header(), "since is not a time such as 2026-01-02T15:04:05Z. It was ignored.")
+	if err := wrong.Err(); err != nil {
+		return err
 	}
 	filter.Page = page(params.Limit, params.Cursor)
 	filter.OldestFirst = wire.Value(params.Order) == apigen.Oldest

@@ -120,7 +120,7 @@ func (a *API) heartbeatBatch(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 	if err := a.authorize(r, opBatch, apigen.PostHeartbeatBatchRequestObject{}); err != nil {
-		return a.withHint(r, opBatch, "", err)
+		return err
 	}
 	items, err := decodeBatch(buf.data, a.opts.MaxBatch)
 	if err != nil {

@@ -50,11 +50,11 @@ func TestNearMiss_WhatAReleaseAcceptedGetsAWarning(t *testing.T) {
 		{201, "POST", "/v1/silences", `{"group":"g","reason":"x","duration_seconds":1,"instance":"a"}`, "mean instance_id"},
 		{200, "GET", "/v1/orphans?status=open", "", `299 - "status is not known; did you mean state? It was ignored."`},
 		{200, "GET", "/v1/peers?gr%0Aoup=g", "", "gr?oup is not known"},
-		{200, "GET", "/v1/events?since=yesterday", "", "since is not a time"},
 		{201, "POST", "/v1/assignments", `{"target_instance_id":"a","subscriptions":["s"]}`, "ignores assignments"},
 	} {
 		assert.Contains(t, h.want(c.status, c.method, c.path, c.body).header.Get("Warning"), c.warning, c)
 	}
+	h.want(422, "GET", "/v1/events?since=yesterday", "")
 }
 
 func TestNearMiss_OtherUnknownNamesStayIgnored(t *testing.T) {

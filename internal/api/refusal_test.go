@@ -106,7 +106,7 @@ func TestDeclaredJSON_OnlyJSONIsTaken(t *testing.T) {
 		"application/x-www-form-urlencoded": 415,
 		"text/plain":                        415,
 		"text/json":                         415,
-		"application/json; charset=latin1":  415,
+		"application/json; charset=latin1":  200,
 		"garbage;;":                         415,
 		"":                                  415,
 	} {
@@ -114,6 +114,14 @@ func TestDeclaredJSON_OnlyJSONIsTaken(t *testing.T) {
 		assert.Equal(t, status, r.status, "%q: %s", kind, r.body)
 	}
 	assert.Equal(t, 415, h.do("POST", "/v1/heartbeats", body, "Content-Encoding", "gzip").status)
+	for path, latin1 := range map[string]string{
+		"/v1/heartbeats": "{\"instance_id\":\"m\xfcller\"}",
+		"/v1/silences":   "{\"group\":\"m\xfcller\",\"reason\":\"r\",\"duration_seconds\":1}",
+	} {
+		r := h.do("POST", path, latin1, "Content-Type", "application/json; charset=latin1")
+		assert.Equal(t, 400, r.status, "a name must not be stored garbled")
+		assert.Contains(t, string(r.body), "UTF-8")
+	}
 	assert.Equal(t, 415, h.do("POST", "/v1/claims", `{"subscription":"s","instance_id":"a"}`, "Content-Type",
 		"text/plain").status)
 }

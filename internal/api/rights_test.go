@@ -1,7 +1,6 @@
 package api
 
 import (
-	"bytes"
 	"fmt"
 	"net/http"
 	"os"
@@ -22,9 +21,9 @@ type entry struct {
 }
 
 // holding returns the header of a caller that matches all of some entries.
-func (g *guarded) holding(addUp bool, entries ...entry) []string {
+func (g *guarded) holding(entries ...entry) []string {
 	g.t.Helper()
-	file := fmt.Appendf(nil, "rights_add_up: %t\nidentities:\n", addUp)
+	file := []byte("rights_add_up: true\nidentities:\n")
 	for _, e := range entries {
 		file = fmt.Appendf(file, "- claims: {groups: team}\n  scope: %s\n", e.scope)
 		if e.group != "" {
@@ -51,25 +50,23 @@ func TestEnter_AllowsEveryCallThatOneEntryAllowsAndNoOther(t *testing.T) {
 	rules := calls(t)
 	delete(rules, "HandOffLeadership") // it would change what the others find
 	scopes := []auth.Scope{auth.Worker, auth.Members, auth.Viewer, auth.Operator, auth.Admin}
-	check := func(addUp bool, higher, lower entry) {
-		header := g.holding(addUp, lower, higher)
+	check := func(higher, lower entry) {
+		header := g.holding(lower, higher)
 		for name, call := range rules {
 			for i := range targets {
 				on := &targets[i]
 				path, body := on.call(call.Path)
 				r := g.do(call.Method, path, body, header...)
-				what := fmt.Sprint(name, " in ", on.group, " as ", higher, lower, addUp)
-				may := higher.allows(call, on) || addUp && lower.allows(call, on)
+				what := fmt.Sprint(name, " in ", on.group, " as ", higher, lower)
+				may := higher.allows(call, on) || lower.allows(call, on)
 				assert.Equal(t, !may, r.status == http.StatusForbidden, what)
-				assert.Equal(t, !may && lower.allows(call, on), bytes.Contains(r.body, []byte("`rights_add_up")), what)
 			}
 		}
 	}
 	for i, higher := range scopes {
 		for _, lower := range scopes[:i] {
 			for _, group := range []string{"", "billing"} {
-				check(true, entry{higher, "orders"}, entry{lower, group})
-				check(false, entry{higher, "orders"}, entry{lower, group})
+				check(entry{higher, "orders"}, entry{lower, group})
 			}
 		}
 	}
@@ -81,7 +78,7 @@ func TestEnter_AViewerOfAllGroupsAdministersOnlyItsTeamsWebhooks(t *testing.T) {
 	var others struct{ ID string }
 	g.want(http.StatusCreated, http.MethodPost, "/v1/webhooks", fields{"url": "http://127.0.0.1:1/?key=theirs"},
 		bearer(g.token(auth.Admin, nil, nil))...).decode(t, &others)
-	caller := g.holding(true, entry{auth.Viewer, ""}, entry{auth.Admin, "orders"})
+	caller := g.holding(entry{auth.Viewer, ""}, entry{auth.Admin, "orders"})
 	g.want(http.StatusCreated, http.MethodPost, "/v1/webhooks", fields{"url": "http://127.0.0.1:1/?key=own"}, caller...)
 
 	list := string(g.want(http.StatusOK, http.MethodGet, "/v1/webhooks", nil, caller...).body)

@@ -60,7 +60,7 @@ func (a *API) subjectOfElection(request any) (subject, error) {
 	case *apigen.TermRequest:
 		t, err = parseLease(group, name, body)
 	}
-	return subject{group: a.service.ElectionOf(t).Group, instance: t.Identity, election: name}, err
+	return subject{group: t.Election().Group, instance: t.Identity, election: name}, err
 }
 
 // textField returns a request's string field, or "" if it is absent. It panics if openapi.yaml names a field that does

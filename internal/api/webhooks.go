@@ -93,7 +93,7 @@ func (h *handlers) RotateWebhookSecret(
 
 func (h *handlers) mayChangeWebhook(ctx context.Context, webhookID string) bool {
 	p := auth.From(ctx).For(auth.Admin)
-	if p.AddsUp { // such a principal has several grants, and may read more webhooks than it may change
+	if p.Entries != nil { // such a principal has several grants, and may read more webhooks than it may change
 		if _, err := h.opts.Webhooks.For(p.Team()).Get(webhookID); err != nil {
 			return false
 		}

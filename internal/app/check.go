@@ -4,19 +4,15 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 
 	"github.com/coordsvc/coordsvc/internal/ledger"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// Release identifies a released version by its commit.
-type Release = state.Release
+// LastRelease is the commit of the only release that a store can be rolled back to.
+const LastRelease = string(state.Baseline)
 
-// Releases returns the releases, the oldest first.
-func Releases() []Release { return state.Releases() }
-
-// UnsupportedFeature is a feature that the store uses, and that an older release does not have.
+// UnsupportedFeature is a feature that the store uses, and that the last release does not have.
 type UnsupportedFeature struct {
 	state.Feature
 
@@ -26,13 +22,13 @@ type UnsupportedFeature struct {
 	Examples []string `json:"examples,omitempty"`
 }
 
-// CheckBackup returns the features in a backup that an older release would reject or lose.
-func CheckBackup(ctx context.Context, b *ledger.Backup, release state.Release) ([]UnsupportedFeature, error) {
-	return unsupportedIn(ctx, ledger.CopySide{Store: b}, b.Store, release)
+// CheckBackup returns the features in a backup that the last release would reject or lose.
+func CheckBackup(ctx context.Context, b *ledger.Backup) ([]UnsupportedFeature, error) {
+	return unsupportedIn(ctx, ledger.CopySide{Store: b})
 }
 
 // CheckStore is CheckBackup for the store of a stopped service.
-func CheckStore(ctx context.Context, o Options, release state.Release) ([]UnsupportedFeature, error) {
+func CheckStore(ctx context.Context, o Options) ([]UnsupportedFeature, error) {
 	from := o.withOnlyStore(o.store())
 	if err := from.checkDataDir(); err != nil {
 		return nil, err
@@ -45,12 +41,10 @@ func CheckStore(ctx context.Context, o Options, release state.Release) ([]Unsupp
 	if source.Keys, err = o.keys(); err != nil {
 		return nil, err
 	}
-	return unsupportedIn(ctx, source, from.store(), release)
+	return unsupportedIn(ctx, source)
 }
 
-func unsupportedIn(
-	ctx context.Context, source ledger.CopySide, store string, release state.Release,
-) ([]UnsupportedFeature, error) {
+func unsupportedIn(ctx context.Context, source ledger.CopySide) ([]UnsupportedFeature, error) {
 	records, _, err := source.Store.Load(ctx, source.Session)
 	if err != nil {
 		return nil, fmt.Errorf("read the store: %w", err)
@@ -64,17 +58,9 @@ func unsupportedIn(
 		return nil, fmt.Errorf("read the store: %w", err)
 	}
 	const examples = 5
-	all := storeFeatures(store)
-	if ledger.EscapesKeys(source.Store) {
-		all = append(all, UnsupportedFeature{Feature: state.Feature{
-			Name: "the keys for a Consul that validates them", Since: state.Format6, Effect: "It cannot lead.",
-			Remedy: "Move to another store, or to a new cluster on an older Consul, with `coordsvc store copy`.",
-		}})
-	}
+	all := []UnsupportedFeature{}
 	for _, u := range s.FeatureUses() {
 		switch {
-		case u.Name == state.Encryption && (encrypted || u.Records > 0):
-			all = append(all, UnsupportedFeature{Feature: u.Feature})
 		case u.Records > 0:
 			all = append(all, UnsupportedFeature{u.Feature, u.Records, u.Examples(examples)})
 		case encrypted && s.Features.IsInUse(u.Name):
@@ -84,20 +70,5 @@ func unsupportedIn(
 	for _, f := range s.NewerFeatures() {
 		all = append(all, UnsupportedFeature{Feature: f})
 	}
-	return slices.DeleteFunc(all, func(l UnsupportedFeature) bool { return release.Has(l.Feature) }), nil
+	return all, nil
 }
-
-// storeFeatures reports the kind of store itself as an unsupported feature, unless every release supports it.
-func storeFeatures(store string) []UnsupportedFeature {
-	since := storeNamed(store).since
-	if since == "" {
-		return []UnsupportedFeature{}
-	}
-	return []UnsupportedFeature{{Feature: state.Feature{
-		Name: "the " + store + " store", Since: since, Effect: "It does not start.",
-		Remedy: "Move to another store with `coordsvc store copy`.",
-	}}}
-}
-
-// CheckpointsFeature is the name of the checkpoints feature. Steps cannot run on a release that lacks it.
-const CheckpointsFeature = state.CheckpointsFeature

@@ -4,12 +4,14 @@ import (
 	"errors"
 	"os"
 	"strings"
+
+	"github.com/coordsvc/coordsvc/internal/model/plaintext"
 )
 
 // readSecret returns the one value in a file.
 func readSecret(file string) (string, error) {
 	text, err := os.ReadFile(file)
-	secret := strings.TrimSpace(strings.TrimPrefix(string(text), "\ufeff"))
+	secret := strings.TrimSpace(plaintext.Decode(string(text)))
 	if err == nil && secret == "" {
 		err = errors.New(file + " is empty")
 	}

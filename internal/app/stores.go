@@ -12,7 +12,6 @@ import (
 	"github.com/coordsvc/coordsvc/internal/ledger/kv"
 	"github.com/coordsvc/coordsvc/internal/ledger/redis"
 	"github.com/coordsvc/coordsvc/internal/ledger/zookeeper"
-	"github.com/coordsvc/coordsvc/internal/state"
 )
 
 // The names of the supported stores.
@@ -42,8 +41,6 @@ type storeKind struct {
 	needs    string
 	// lease names the settings to raise if the store is too slow for the leader's lease.
 	lease string
-	// since is the first release that has the store, or "" if all have it.
-	since state.Release
 	// Either open or newKV is set.
 	open  func(*engines, context.Context, *Options, net.Addr, *slog.Logger) error
 	newKV func(kv.Options) (kv.Engine, error)
@@ -58,20 +55,20 @@ func storeKinds() []storeKind {
 			settings: func(o *Options) []*string { return []*string{&o.Consul.Addr} },
 		},
 		{
-			name: StorePostgres, schemes: "postgres postgresql postgres+* postgresql+*", since: state.Format2,
+			name: StorePostgres, schemes: "postgres postgresql postgres+* postgresql+*",
 			open: (*engines).openPostgres, needs: "postgres-url or postgres-url-file", lease: "--postgres-lease",
 			settings: func(o *Options) []*string { return []*string{&o.Postgres.URL, &o.Postgres.URLFile} },
 		},
 		{
-			name: StoreKubernetes, since: state.Format3, open: (*engines).openKubernetes, needs: "kubernetes-namespace",
+			name: StoreKubernetes, open: (*engines).openKubernetes, needs: "kubernetes-namespace",
 			lease:    "--kubernetes-lease",
 			settings: func(o *Options) []*string { return []*string{&o.Kubernetes.Namespace} },
 		},
-		{name: StoreEtcd, schemes: "etcd etcds", since: state.Format4, newKV: etcd.New, lease: "--store-lease"},
-		{name: StoreZooKeeper, schemes: "zk zks", since: state.Format4, newKV: zookeeper.New, lease: "--store-lease"},
+		{name: StoreEtcd, schemes: "etcd etcds", newKV: etcd.New, lease: "--store-lease"},
+		{name: StoreZooKeeper, schemes: "zk zks", newKV: zookeeper.New, lease: "--store-lease"},
 		{
 			name: StoreRedis, schemes: "redis rediss valkey valkeys redis+* rediss+* valkey+* valkeys+*",
-			since: state.Format4, newKV: redis.New, lease: "--store-lease",
+			newKV: redis.New, lease: "--store-lease",
 		},
 	}
 }

@@ -17,19 +17,19 @@ func (f auditedFile) Entries() map[string]audit.TokenFileEntry {
 	tokens := f.Tokens()
 	entries := map[string]audit.TokenFileEntry{}
 	for prints, e := range tokens.Fingerprinted() {
-		c := credential(tokens, "token", e.Principal)
+		c := credential("token", e.Principal)
 		c.CreatedAt = timeText(e.CreatedAt)
 		c.ExpiresAt = timeText(e.ExpiresAt)
 		c.Fingerprint = prints.Secret
 		entries[prints.ID] = audit.TokenFileEntry{Credential: c, AddedBy: e.Origin.Account, AddedOn: e.Origin.Host}
 	}
 	for _, a := range tokens.Accounts() {
-		c := credential(tokens, "service_account", a.Principal)
+		c := credential("service_account", a.Principal)
 		c.BindToPod = a.BindToPod
 		entries[auth.Fingerprint([]byte(a.Name))] = audit.TokenFileEntry{Credential: c}
 	}
 	for _, id := range tokens.Identities() {
-		c := credential(tokens, "identity", id.Principal)
+		c := credential("identity", id.Principal)
 		c.Claims = id.Conditions()
 		key := id.Key
 		if _, taken := entries[key]; taken { // several entries may have the same claims with different scopes
@@ -40,10 +40,10 @@ func (f auditedFile) Entries() map[string]audit.TokenFileEntry {
 	return entries
 }
 
-func credential(file *auth.Tokens, kind string, p auth.Principal) state.Credential {
+func credential(kind string, p auth.Principal) state.Credential {
 	return state.Credential{
 		Kind: kind, Name: p.Name, Scope: string(p.Scope), Groups: p.Groups, Instances: p.Instances,
-		GroupPatterns: p.GroupPatterns, RateLimit: p.RateLimitText(), RightsAddUp: file.RightsAddUp(),
+		GroupPatterns: p.GroupPatterns, RateLimit: p.RateLimitText(),
 	}
 }
 

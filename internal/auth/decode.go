@@ -61,8 +61,6 @@ type document struct {
 	afterList  *yaml.Node
 	accounts   []Account
 	identities []Identity
-
-	rightsAddUp bool
 }
 
 func (doc document) empty() bool { return len(doc.entries)+len(doc.accounts)+len(doc.identities) == 0 }
@@ -92,6 +90,7 @@ func decode(content []byte) (document, []lineError) {
 		return doc, []lineError{{detail: "holds more than one document; keep one"}}
 	}
 	d := &decoder{}
+	confirmed := false
 	var pairs []pair
 	if !isNull(root.Content[0]) {
 		pairs = d.mapping(root.Content[0], "the file must be a mapping with the key `tokens`")
@@ -109,7 +108,10 @@ func decode(content []byte) (document, []lineError) {
 		case "identities":
 			doc.identities = readList(d, p, "identity", d.readIdentity)
 		case addUpKey:
-			doc.rightsAddUp = d.readBool(p)
+			confirmed = d.readBool(p)
+			if !confirmed && !d.hasError(p.value) {
+				d.addError(p.value, "%s can only be true, because a caller has the rights of each matching identity", addUpKey)
+			}
 		default:
 			d.addError(p.key, "%s is not a key of a token file; the keys are tokens, service_accounts, identities and %s",
 				quoted(p.key.Value), addUpKey)
@@ -117,6 +119,9 @@ func decode(content []byte) (document, []lineError) {
 	}
 	if len(d.errs) == 0 {
 		d.errs = findConflicts(doc.entries)
+	}
+	if len(d.errs) == 0 && !confirmed {
+		d.errs = findOverlap(doc.identities)
 	}
 	return doc, d.errs
 }

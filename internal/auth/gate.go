@@ -149,7 +149,6 @@ func (g *Gate) Logout(w http.ResponseWriter, r *http.Request) error {
 			return err
 		}
 	}
-	http.SetCookie(w, cookie(r, nil, "", -1))
 	if key, err := g.opts.Key(r.Context()); err == nil { // a service without its key has no sessions
 		http.SetCookie(w, cookie(r, key, "", -1))
 	}
@@ -174,7 +173,7 @@ func (g *Gate) session(r *http.Request) (session, bool) {
 	if err != nil {
 		return session{}, false
 	}
-	sent := append(r.CookiesNamed(cookieName(r, key)), r.CookiesNamed(cookieName(r, nil))...)
+	sent := r.CookiesNamed(cookieName(r, key))
 	if len(sent) == 0 {
 		return session{}, false
 	}
@@ -190,14 +189,11 @@ const (
 )
 
 // cookieName returns the session cookie's name. It differs between installations, because browsers share cookies among
-// the ports of a host. With a nil key, it returns the name that older releases used.
+// the ports of a host.
 func cookieName(r *http.Request, key []byte) string {
 	name := plainName
 	if OverTLS(r) {
 		name = secureName
-	}
-	if key == nil {
-		return name
 	}
 	return fmt.Sprintf("%s_%.4x", name, sha256.Sum256(key))
 }

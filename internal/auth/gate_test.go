@@ -193,8 +193,7 @@ func TestLogout_LoggingOutTakesTheCookie(t *testing.T) {
 	require.NoError(t, s.Logout(w, request(t, overTLS, func(*http.Request) {})))
 	c := w.Result().Cookies()[0]
 	assert.Negative(t, c.MaxAge)
-	assert.Equal(t, secureName, c.Name)
-	assert.Equal(t, s.login(t, overTLS).Name, w.Result().Cookies()[1].Name)
+	assert.Equal(t, s.login(t, overTLS).Name, c.Name)
 }
 
 func TestLogout_EndsEveryCopyOfThatSessionAndNoOther(t *testing.T) {
@@ -215,21 +214,10 @@ func TestLogout_EndsEveryCopyOfThatSessionAndNoOther(t *testing.T) {
 	assert.True(t, s.knows(t, plain, other), "it began in the same second")
 }
 
-func TestAuthenticate_AcceptsASessionWithoutANonce(t *testing.T) {
-	s := newStand(t)
-	c := s.login(t, plain) //nolint:gosec // G124: Login made it
-	text := strings.Join(strings.Split(c.Value, ".")[:4], ".")
-	c.Value = text + "." + signature(text, s.key)
-	assert.True(t, s.knows(t, plain, c))
-}
-
-func TestCookieNameDiffersBetweenInstallationsAndTheOlderOneCounts(t *testing.T) {
+func TestCookieNameDiffersBetweenInstallations(t *testing.T) {
 	staging, production := newStand(t), newStand(t)
 	production.key = []byte("another key")
-	c := staging.login(t, overTLS) //nolint:gosec // G124: Login made it
-	assert.NotEqual(t, c.Name, production.login(t, overTLS).Name)
-	c.Name = secureName
-	assert.True(t, staging.knows(t, overTLS, c))
+	assert.NotEqual(t, staging.login(t, overTLS).Name, production.login(t, overTLS).Name)
 }
 
 func FuzzReadSession(f *testing.F) {

@@ -30,3 +30,35 @@ func TestLoad_ReportsInvalidIdentities(t *testing.T) {
 		assert.ErrorContains(t, err, c.want)
 	}
 }
+
+func TestDecode_NeedsRightsAddUpOnlyIfIdentitiesOverlap(t *testing.T) {
+	t.Parallel()
+	const ofCI, ofOther = "issuer: https://ci, audience: a, ", "issuer: https://other, audience: a, "
+	for _, c := range []struct {
+		higher, lower string
+		overlap       bool
+	}{
+		{"scope: admin", "scope: viewer", false},
+		{"scope: operator, groups: [a]", "scope: operator, groups: [b]", false},
+		{"scope: operator, groups: [a, b]", "scope: viewer, groups: [b]", false},
+		{"scope: operator, group_patterns: [a-*]", "scope: viewer, groups: [a-1], group_patterns: [a-*]", false},
+		{ofCI + "scope: operator, groups: [a]", ofOther + "scope: viewer", false},
+		{"scope: operator, groups: [a]", "scope: viewer", true},
+		{"scope: operator, groups: [a]", "scope: viewer, groups: [b]", true},
+		{"scope: operator, groups: [a-1]", "scope: viewer, group_patterns: [a-*]", true},
+		{"scope: viewer", "scope: worker", true},
+		{ofCI + "scope: operator, groups: [a]", "scope: viewer", true},
+	} {
+		file := "identities:\n- {claims: {team: x}, " + c.lower + "}\n- {claims: {team: y}, " + c.higher + "}\n"
+		_, faults := decode([]byte(file))
+		if !c.overlap {
+			assert.Empty(t, faults, file)
+		} else if assert.Len(t, faults, 1, file) {
+			assert.Contains(t, faults[0].detail, "add the line `rights_add_up: true`")
+		}
+		_, faults = decode([]byte("rights_add_up: true\n" + file))
+		assert.Empty(t, faults, file)
+	}
+	_, faults := decode([]byte("rights_add_up: false\n" + goodIdentity))
+	assert.Contains(t, newInvalidError("f", faults).Error(), "f:1: rights_add_up can only be true")
+}

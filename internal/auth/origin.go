@@ -22,8 +22,7 @@ func ThisProcess() Origin {
 	return o
 }
 
-// originComment matches the YAML comment that records who created a token. It is a comment because older releases
-// reject a file with an unknown key.
+// originComment matches the YAML comment that records who created a token.
 var originComment = regexp.MustCompile(`^# coordsvc token new, run by (\PC{1,255}) on ([[:graph:]]{1,255})$`)
 
 // comment formats the origin as a YAML comment. It returns "" if parseOrigin could not read the result.

@@ -58,7 +58,6 @@ type Principal struct {
 	RateLimit int
 	// Entries has the matching identities of a caller with several scopes, the highest scope first. See For.
 	Entries []Principal
-	AddsUp  bool
 }
 
 // Unrestricted returns the principal of every caller of a service that has no token file.
@@ -98,8 +97,8 @@ func (p Principal) RateLimitText() string {
 
 // SameRights reports whether two principals may do the same, for the same groups and instances.
 func (p Principal) SameRights(other Principal) bool {
-	if p.AddsUp || other.AddsUp {
-		return p.AddsUp == other.AddsUp && slices.EqualFunc(p.Entries, other.Entries, Principal.SameRights)
+	if p.Entries != nil || other.Entries != nil {
+		return slices.EqualFunc(p.Entries, other.Entries, Principal.SameRights)
 	}
 	return p.Scope == other.Scope && sameSet(p.Groups, other.Groups) && sameSet(p.Instances, other.Instances) &&
 		sameSet(p.GroupPatterns, other.GroupPatterns)

@@ -2,21 +2,16 @@ package auth
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 )
 
-// AddUpHint is appended to the error message of a rejected request if WouldGain is true.
-const AddUpHint = " Another of the caller's identities would allow it, with `" + addUpKey + ": true` in the token file."
-
+// addUpKey is the line by which a token file's author confirms that a caller has the rights of all matching identities.
 const addUpKey = "rights_add_up"
-
-// RightsAddUp reports whether a caller gets the combined rights of all its matching identities, instead of only those
-// with the highest scope.
-func (t *Tokens) RightsAddUp() bool { return t.rightsAddUp }
 
 // PrincipalOf returns a caller that has matched some identities. Until For is called, it has their highest scope, for
 // the groups of those with that scope.
-func (t *Tokens) PrincipalOf(name string, matched []Identity) Principal {
+func PrincipalOf(name string, matched []Identity) Principal {
 	entries := make([]Principal, len(matched))
 	for i := range matched {
 		entries[i] = matched[i].Principal
@@ -27,7 +22,6 @@ func (t *Tokens) PrincipalOf(name string, matched []Identity) Principal {
 	p.Name = name
 	if len(highest) < len(entries) {
 		p.Entries = entries
-		p.AddsUp = t.rightsAddUp
 	}
 	return p
 }
@@ -58,12 +52,9 @@ func (p Principal) allowing(needs []Scope) []Principal {
 	return filter(p.Entries, func(e Principal) bool { return slices.ContainsFunc(needs, e.Scope.Allows) })
 }
 
-// For returns the principal for a call that needs one of some scopes. If its rights add up, it has the groups of all
-// its entries that allow such a call. The caller must still check scope and group.
+// For returns the principal for a call that needs one of some scopes. It has the groups of all its entries that
+// allow such a call. The caller must still check scope and group.
 func (p Principal) For(needs ...Scope) Principal {
-	if !p.AddsUp {
-		return p
-	}
 	if sum := union(p.allowing(needs)); sum.Scope != "" {
 		p.Scope = sum.Scope
 		p.Groups = sum.Groups
@@ -82,7 +73,29 @@ func (p Principal) ScopeIn(group string, needs ...Scope) Scope {
 	return ""
 }
 
-// WouldGain reports whether a refused call would be allowed if rights added up. The group "" stands for all.
-func (p Principal) WouldGain(group string, needs ...Scope) bool {
-	return !p.AddsUp && p.ScopeIn(group, needs...) != ""
+// findOverlap returns an error if a caller could get more from two identities than from the one with the higher scope.
+// It is for a file without addUpKey, whose author may expect that only the highest scope applies.
+func findOverlap(identities []Identity) []lineError {
+	for i := range identities {
+		for j := range identities {
+			higher, lower := &identities[i], &identities[j]
+			// The issuer "" stands for --oidc-issuer, which may be any.
+			sameIssuer := higher.Issuer == lower.Issuer || higher.Issuer == "" || lower.Issuer == ""
+			if sameIssuer && higher.Scope.rank() > lower.Scope.rank() && !higher.includes(lower.Principal) {
+				return []lineError{{detail: fmt.Sprintf("a caller who matches both identity %d (%s) and identity %d (%s) "+
+					"has the rights of both; to confirm that, add the line `%s: true`",
+					i+1, higher.Scope, j+1, lower.Scope, addUpKey)}}
+			}
+		}
+	}
+	return nil
+}
+
+// includes reports whether p may do all that the other principal may, in all of its groups.
+func (p Principal) includes(other Principal) bool {
+	lacksGroup := func(group string) bool { return !p.Team().Has(group) }
+	lacksPattern := func(pattern string) bool { return !slices.Contains(p.GroupPatterns, pattern) }
+	hasGroups := other.Team().Restricted() && !slices.ContainsFunc(other.Groups, lacksGroup) &&
+		!slices.ContainsFunc(other.GroupPatterns, lacksPattern)
+	return p.Scope.Allows(other.Scope) && (hasGroups || !p.Team().Restricted())
 }

@@ -14,7 +14,7 @@ import (
 type session struct {
 	id          string
 	began, used time.Time
-	// nonce tells apart two logins in one second. A cookie of an older version has none.
+	// nonce tells apart two logins in one second.
 	nonce string
 }
 
@@ -56,9 +56,6 @@ func readSession(value string, key []byte) (session, bool) {
 		return session{}, false
 	}
 	parts := strings.Split(value[:end], ".")
-	if len(parts) == 4 {
-		parts = append(parts, "")
-	}
 	if len(parts) != 5 || parts[0] != version {
 		return session{}, false
 	}

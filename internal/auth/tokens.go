@@ -39,8 +39,6 @@ type Tokens struct {
 	byAccount  map[string]Account
 	identities []Identity
 	warnings   []string
-
-	rightsAddUp bool
 }
 
 // Load reads a token file. An *InvalidError lists the errors in its content. A file without a token is refused, because
@@ -96,7 +94,7 @@ func parse(path string, content []byte, info os.FileInfo) (*Tokens, error) {
 	t := &Tokens{
 		entries: doc.entries, byID: make(map[string]entry, len(doc.entries)), warnings: modeWarnings(path, info.Mode()),
 		accounts: doc.accounts, byAccount: make(map[string]Account, len(doc.accounts)), byName: map[string]Entry{},
-		identities: doc.identities, rightsAddUp: doc.rightsAddUp,
+		identities: doc.identities,
 	}
 	for _, a := range doc.accounts {
 		t.byAccount[a.Name] = a

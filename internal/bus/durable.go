@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/model/wire"
+	"github.com/coordsvc/coordsvc/internal/model/plaintext"
 )
 
 const (
@@ -87,7 +87,7 @@ func (b *ProbedBus) store(ctx context.Context, cursor Cursor) error {
 // isShutdown reports whether a message is a shutdown notification. It avoids parsing other messages, which Conn.Live
 // has handled already.
 func isShutdown(m *Message) bool {
-	if m.Topic != "" || mayHave(wire.WithoutByteOrderMark(m.Body), "intent") {
+	if m.Topic != "" || mayHave(plaintext.Decode(m.Body), "intent") {
 		m.Open()
 	}
 	return m.Topic == model.TopicShutdown

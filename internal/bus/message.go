@@ -8,7 +8,7 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/model/wire"
+	"github.com/coordsvc/coordsvc/internal/model/plaintext"
 )
 
 // MaxBody is the maximum size of a message in bytes. It is the same as over HTTP.
@@ -56,7 +56,7 @@ func (m *Message) Open() {
 	if len(m.Body) > MaxBody {
 		return
 	}
-	m.Body = wire.WithoutByteOrderMark(m.Body)
+	m.Body = plaintext.Decode(m.Body)
 	// A bound source carries all of an application's events. Most of them need not be parsed.
 	if m.Topic == "" && !bytes.Contains(m.Body, []byte(`instance_id"`)) {
 		return

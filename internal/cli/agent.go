@@ -100,7 +100,7 @@ The agent exits with the program's exit code.`,
 	parse.DurationVar(flags, &o.Lease, "lease", o.Lease, "with --elect, the duration of the lease")
 	flags.BoolVar(&o.Once, "once", false, "with --elect, run once, or exit with 0 if another agent leads; for cron")
 	flags.StringVar(&o.Worker.Incarnation, "incarnation", "",
-		"a value that is new at each start (default made up)")
+		"a value that is new at each start; without it, the agent generates one")
 	parse.ListVar(flags, &o.Worker.Subscriptions, "subscriptions", "the program's subscriptions, comma-separated")
 	flags.StringArrayVar(&f.labels, "label", nil, "a label as KEY=VALUE; repeat for more")
 	flags.StringVar(&o.Worker.TokenFile, "token-file", "",

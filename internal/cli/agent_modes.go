@@ -17,7 +17,7 @@ func (f *agentFlags) registerStepsAndList(flags *pflag.FlagSet) {
 	parse.DurationVar(flags, &o.StepTimeout, "step-timeout", 0,
 		"with --every, fail a step that takes longer than this")
 	parse.DurationVar(flags, &o.Worker.Grace, "grace", 0,
-		"with --each, how long a planned stop waits before it signals the program (default 10s with --every)")
+		"with --each, how long a planned stop waits before it signals the program; with --every, 10s unless you set it")
 	flags.IntVar(&o.Worker.AtOnce, "at-once", 0, "with --each, the most steps running, or programs starting, at one time")
 	parse.ListVar(flags, &f.all, "all", "like --each, but run one program for all of this agent's names")
 	flags.StringVar(&o.List.Path, "list", "", "with --all, the file in which the agent keeps its names")

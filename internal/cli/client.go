@@ -19,6 +19,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/cli/parse"
 	"github.com/coordsvc/coordsvc/internal/cli/settings"
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/model/plaintext"
 	"github.com/coordsvc/coordsvc/internal/transport/certs"
 )
 
@@ -164,7 +165,7 @@ func tokenOf(s *streams, file string) (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("--token-file: %w", err)
 	}
-	return strings.TrimSpace(string(text)), nil
+	return strings.TrimSpace(plaintext.Decode(string(text))), nil
 }
 
 func readAPIError(status int, response []byte) *apiError {

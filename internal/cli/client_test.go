@@ -154,7 +154,7 @@ func TestShutdownSendsEveryField(t *testing.T) {
 			"in_flight_count": 7.0, "metadata": map[string]any{"node": map[string]any{"n": 12345678901234567890.0}},
 		},
 		{"instance_id": "w1", "intent": "graceful", "expected_completion_at": "2026-01-02T03:04:05Z"},
-		{"instance_id": "w1", "intent": "graceful", "incarnation": "i", "drain_timeout_seconds": 0.0, "finished": true},
+		{"instance_id": "w1", "intent": "graceful", "incarnation": "i", "finished": true},
 	}, s.bodies)
 }
 

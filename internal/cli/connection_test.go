@@ -45,7 +45,7 @@ func TestRetry_SaysThatAnUnansweredChangeMayStillTakeEffect(t *testing.T) {
 	defer hanging.Close()
 	_, _, errOut := execute(t, nil, "uncordon", "a", "--server", hanging.URL, "--timeout", "100ms")
 	assert.Contains(t, errOut, "may still take effect")
-	_, _, errOut = execute(t, nil, "peers", "--server", hanging.URL, "--timeout", "100ms")
+	_, _, errOut = execute(t, nil, "workers", "--server", hanging.URL, "--timeout", "100ms")
 	assert.NotContains(t, errOut, "may still take effect")
 }
 

@@ -96,7 +96,7 @@ func getAllOf[T any](
 // deleteCommand deletes an item of a collection by its id.
 func deleteCommand(s *streams, use, short, collection string) *cobra.Command {
 	client := &clientFlags{streams: s}
-	var group repeated
+	var group []string
 	cmd := &cobra.Command{
 		Use: use, Short: short, Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -108,7 +108,7 @@ func deleteCommand(s *streams, use, short, collection string) *cobra.Command {
 			return err
 		},
 	}
-	cmd.Flags().Var(&group, "group", "refuse if it affects any other group")
+	cmd.Flags().StringArrayVar(&group, "group", nil, "refuse if it affects any other group")
 	client.register(cmd)
 	return cmd
 }

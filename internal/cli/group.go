@@ -46,17 +46,8 @@ func (f *clientFlags) registerInGroup(cmd *cobra.Command) {
 	f.acceptGroupFlag(cmd)
 }
 
-// getOfGroup fetches a resource of a watched or placed group, and returns the path that it has used. It falls back on
-// /v1/workloads for an older service.
-func getOfGroup[T any](ctx context.Context, f *clientFlags, group, below string) (_ decoded[T], path string, _ error) {
-	path = "/v1/groups/" + url.PathEscape(group) + below
-	got, err := get[decoded[T]](ctx, f, path)
-	if isProblem(err, "no-such-path") {
-		path = workloadPath(group) + below
-		got, err = get[decoded[T]](ctx, f, path)
-	}
-	return got, path, err
-}
+// groupPath is the path of a watched or placed group.
+func groupPath(group string) string { return "/v1/groups/" + url.PathEscape(group) }
 
 func (f *clientFlags) hasGroup(ctx context.Context, group string) bool {
 	_, err := get[rest.Workload](ctx, f, workloadPath(group))
@@ -79,7 +70,7 @@ func (f *clientFlags) lacksGroup(ctx context.Context, group string) bool {
 }
 
 // groupsIn parses the values of a --group filter. It returns nil for all groups.
-func (f *clientFlags) groupsIn(ctx context.Context, typed repeated) []string {
+func (f *clientFlags) groupsIn(ctx context.Context, typed []string) []string {
 	typed = slices.DeleteFunc(typed, func(text string) bool { return strings.TrimSpace(text) == "" })
 	return splitNames(typed, func(group string) bool { return !f.lacksGroup(ctx, group) })
 }

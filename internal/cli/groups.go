@@ -3,7 +3,6 @@ package cli
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"net/url"
 	"slices"
@@ -21,13 +20,13 @@ const groupArgument = " [GROUP]"
 // listByGroup sets up a listing command that can be limited to groups by its argument or by --group. list gets nil for
 // all groups.
 func (f *clientFlags) listByGroup(cmd *cobra.Command, list func(context.Context, []string) error) *cobra.Command {
-	var group repeated
+	var group []string
 	cmd.Use += groupArgument
 	cmd.Args = cobra.MaximumNArgs(1)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		return list(cmd.Context(), f.groupsIn(cmd.Context(), slices.Concat(group, args)))
 	}
-	cmd.Flags().Var(&group, "group", "only these groups, as in a,b; the same as the argument")
+	cmd.Flags().StringArrayVar(&group, "group", nil, "only these groups, as in a,b; the same as the argument")
 	f.registerWithOutput(cmd)
 	return cmd
 }
@@ -116,10 +115,7 @@ func fetchAlarms(ctx context.Context, client *clientFlags, groups []string) (all
 	}
 	for i := range sum.Groups {
 		g := &sum.Groups[i]
-		if g.Health == nil || g.Health.Since != nil && g.Health.Alarms == nil {
-			return nil, errors.New("the service is too old to list alarms; use `coordsvc status`")
-		}
-		for _, a := range wire.Value(g.Health.Alarms) {
+		for _, a := range wire.Value(wire.Value(g.Health).Alarms) {
 			all = append(all, groupAlarm{&g.Group, a})
 		}
 	}

@@ -36,7 +36,7 @@ func TestBearer_RenewsOnlyTheJobsOwnExpiringToken(t *testing.T) {
 		jwt("ci", 2*time.Hour): false, jwt("other", -time.Hour): false, "an-access-token": false,
 	} {
 		env := []string{envToken + "=" + given, envJobIssuer + "=" + server.URL + "/new?v=2", envJobProof + "=job"}
-		code, _, errOut := execute(t, env, "peers", "--server", server.URL)
+		code, _, errOut := execute(t, env, "workers", "--server", server.URL)
 		require.Equal(t, exitOK, code, errOut)
 		assert.Equal(t, map[bool]string{true: renewed, false: given}[renews], <-sent)
 	}

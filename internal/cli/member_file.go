@@ -13,10 +13,8 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"golang.org/x/text/encoding/unicode"
-	"golang.org/x/text/transform"
-
 	"github.com/coordsvc/coordsvc/client/rest"
+	"github.com/coordsvc/coordsvc/internal/model/plaintext"
 )
 
 // readText reads a file, or standard input for "-". It accepts UTF-16 after a byte order mark, and any line ends.
@@ -31,8 +29,8 @@ func readText(file string, stdin io.Reader) (string, error) {
 	if err != nil {
 		return "", usageError("--file: %w", err)
 	}
-	text, _, err := transform.Bytes(unicode.BOMOverride(transform.Nop), saved)
-	if err != nil || !utf8.Valid(text) || slices.Contains(text, 0) {
+	text := plaintext.Decode(saved)
+	if !utf8.Valid(text) || slices.Contains(text, 0) {
 		return "", usageError("%s is not text in UTF-8; save it with that encoding", file)
 	}
 	return strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(string(text)), nil

@@ -12,8 +12,6 @@ import (
 // Any printable text is a valid name, so the commands never reject one. They only split lists, and warn of likely
 // mistakes.
 
-const byteOrderMark = "\ufeff"
-
 // splitNames reads "a,b" as two names, unless that exact name exists. A comma between brackets separates nothing.
 func splitNames(typed []string, exists func(name string) bool) (names []string) {
 	for _, text := range typed {
@@ -57,7 +55,7 @@ var oddNames = []struct {
 	looks *regexp.Regexp
 	words string
 }{
-	{regexp.MustCompile(byteOrderMark), "has a byte order mark, which is part of the name"},
+	{regexp.MustCompile("\ufeff"), "has a byte order mark, which is part of the name"},
 	{regexp.MustCompile("[\"'`\u201c\u201d\u201e\u2018\u2019]"), "has a quote, which is part of the name"},
 	{
 		regexp.MustCompile(`(?i)\.(txt|csv|tsv|json|ya?ml)$`),

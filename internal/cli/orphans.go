@@ -53,7 +53,7 @@ func orphanListCommand(s *streams, name string) *cobra.Command {
 
 func orphanDismissCommand(s *streams) *cobra.Command {
 	client := &clientFlags{streams: s}
-	var group repeated
+	var group []string
 	var reason string
 	cmd := &cobra.Command{
 		Use: "dismiss SUBSCRIPTION|ID...", Short: "Dismiss orphans that need no new worker, which ends their alarm",
@@ -79,7 +79,7 @@ func orphanDismissCommand(s *streams) *cobra.Command {
 			return printOrphans(client, chosen)
 		},
 	}
-	cmd.Flags().Var(&group, "group", "the group; needed if several have an orphan of that name")
+	cmd.Flags().StringArrayVar(&group, "group", nil, "the group; needed if several have an orphan of that name")
 	cmd.Flags().StringVar(&reason, "reason", "", "the reason, for other operators")
 	client.registerWithOutput(cmd)
 	return cmd

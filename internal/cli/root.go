@@ -70,16 +70,13 @@ failing · 7 status --check found a problem. The agent exits with its program's 
 	root.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error { return wrongUsage(cmd, cmd.Flags().Args(), err) })
 	addSection(root, "Run", serveCommand(s, build), demoCommand(s, build), agentCommand(s), heartbeatCommand(s),
 		shutdownCommand(s), workerCheckCommand(s, build))
-	addSection(root, "Watch", statusCommand(s), groupsCommand(s), workersCommand(s, "workers"), orphansCommand(s),
+	addSection(root, "Watch", statusCommand(s), groupsCommand(s), workersCommand(s), orphansCommand(s),
 		alarmsCommand(s), rolloutsCommand(s), eventsCommand(s))
 	addSection(root, "Operate", workloadCommand(s), drainCommand(s), cordonCommand(s), uncordonCommand(s),
 		silenceCommand(s))
 	addSection(root, "Administer", webhookCommand(s), tokenCommand(s), storeCommand(s), configCommand(s),
 		healthcheckCommand(s), installCommand(s), versionCommand(s, build))
 	root.SetHelpCommandGroupID("Administer")
-	peers := workersCommand(s, "peers") // the name in older releases
-	peers.Hidden = true
-	root.AddCommand(peers)
 	root.AddCommand(more...)
 	wrapArgs(root)
 	s.fitHelp(root)

@@ -91,9 +91,8 @@ func (n *shutdownFlags) register(cmd *cobra.Command) {
 func (n *shutdownFlags) fill(cmd *cobra.Command, message map[string]any) error {
 	message["intent"] = n.intent
 	switch {
-	case n.finished: // an older service needs a drain window
+	case n.finished:
 		message["finished"] = true
-		message["drain_timeout_seconds"] = 0
 	case n.completionAt != "":
 		message["expected_completion_at"] = n.completionAt
 	default:

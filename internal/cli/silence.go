@@ -27,7 +27,7 @@ func silenceCommand(s *streams) *cobra.Command {
 
 func silenceAddCommand(s *streams) *cobra.Command {
 	client := &clientFlags{streams: s}
-	var group repeated
+	var group []string
 	var id, subscription, reason string
 	var lasts time.Duration
 	cmd := &cobra.Command{
@@ -68,7 +68,7 @@ coordsvc sends the alarms that are still open.`,
 			return printSilences(client, added)
 		},
 	}
-	cmd.Flags().Var(&group, "group", "silence these groups, as in a,b")
+	cmd.Flags().StringArrayVar(&group, "group", nil, "silence these groups, as in a,b")
 	cmd.Flags().StringVar(&id, "instance-id", "", "only workers that match this pattern, such as 'worker-eu-*'")
 	cmd.Flags().StringVar(&subscription, "subscription", "", "only subscriptions that match this pattern")
 	parse.LengthVar(cmd.Flags(), &lasts, "for", 0, "how long it lasts, such as 1h or 2d (required)")
@@ -79,7 +79,7 @@ coordsvc sends the alarms that are still open.`,
 
 func silenceListCommand(s *streams) *cobra.Command {
 	client := &clientFlags{streams: s}
-	var group repeated
+	var group []string
 	cmd := &cobra.Command{
 		Use: "list", Short: "List the silences, and those that have ended within a day",
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -93,7 +93,7 @@ func silenceListCommand(s *streams) *cobra.Command {
 			}))
 		},
 	}
-	cmd.Flags().Var(&group, "group", "only the silences that apply to these groups, as in a,b")
+	cmd.Flags().StringArrayVar(&group, "group", nil, "only the silences that apply to these groups, as in a,b")
 	client.registerWithOutput(cmd)
 	return cmd
 }

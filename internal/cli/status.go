@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -51,11 +50,10 @@ open alarm) or down (it is degraded, and nothing runs).`,
 	})
 }
 
-// fetchSuspension returns the alarm detection.suspended if it is open, because a group's health is then unknown. An
-// older service refuses the summary to a team's token.
+// fetchSuspension returns the alarm detection.suspended if it is open, because a group's health is then unknown.
 func fetchSuspension(ctx context.Context, client *clientFlags) (*[]rest.Alarm, error) {
 	sum, err := get[rest.Summary](ctx, client, "/v1/summary")
-	if err != nil && exitCode(err) != exitRefused {
+	if err != nil {
 		return nil, err
 	}
 	return new(slices.DeleteFunc(wire.Value(sum.Alarms), func(a rest.Alarm) bool {
@@ -110,11 +108,8 @@ func checkStatus(sum *rest.Summary, wanted []string) error {
 	for i := range sum.Groups {
 		g := &sum.Groups[i]
 		wanted = slices.DeleteFunc(wanted, func(name string) bool { return name == g.Group })
-		switch {
-		case g.Health == nil:
-			return errors.New("the service is too old to report the health of groups; upgrade it")
-		case g.Health.State != "fine" && g.Health.State != "changing":
-			findings = append(findings, printable(g.Group)+" is "+g.Health.State)
+		if state := wire.Value(g.Health).State; state != "fine" && state != "changing" {
+			findings = append(findings, printable(g.Group)+" is "+state)
 		}
 	}
 	for _, name := range wanted {
@@ -166,8 +161,7 @@ func warnOfService(s *streams, sum *rest.Summary) {
 	}
 }
 
-// printGroups prints the status of the named groups. It omits the service's own health, which an older service does not
-// show to a team's token.
+// printGroups prints the status of the named groups.
 func printGroups(ctx context.Context, client *clientFlags, names []string) (*rest.Summary, error) {
 	all, err := fetchGroups(ctx, client, names)
 	if err != nil {
@@ -186,13 +180,10 @@ func groupTable(all []rest.GroupSummary) table {
 	}}
 	for i := range all {
 		g := &all[i]
-		c := cmp.Or(g.Subscriptions, &rest.WorkloadCounts{})
-		h := cmp.Or(g.Health, &rest.GroupHealth{Working: c.Served}) // an older service sends none
+		h := wire.Value(g.Health)
 		work := []any{"", "", "", ""}
 		if t := h.Tally; t != nil && h.Total > 0 {
 			work = []any{h.Working, t.WithoutWorker + t.Unserved, t.Unserved, t.Paused}
-		} else if c.Declared > 0 { // an older service sends no tally
-			work = []any{h.Working, c.Missing, c.Unserved, c.Paused}
 		}
 		canLose := ""
 		if g.CanLose != nil {

@@ -20,22 +20,22 @@ func storeCheckCommand(s *streams) *cobra.Command {
 	client := &clientFlags{streams: s}
 	stopped := settings.NewFlags(s.environ)
 	cmd := &cobra.Command{
-		Use: "check --for COMMIT", Short: "List what an older release would refuse or lose", Args: cobra.NoArgs,
-		Long: `Before a rollback, list what an older release would refuse or lose, and exit with 1 if you have to
+		Use: "check --for COMMIT", Short: "List what the last release would refuse or lose", Args: cobra.NoArgs,
+		Long: `Before a rollback, list what the last release would refuse or lose, and exit with 1 if you have to
 remove something first. Pass an admin's token. If the service is stopped, pass serve's store
 settings instead.`,
 		Example: `  coordsvc store check --for "$RELEASE"
   coordsvc store check --for "$RELEASE" --data-dir ./coordsvc-data`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			release, err := releaseOf(commit)
+			if !isLastRelease(commit) {
+				return usageError("--for: %q is not the last release; this version can be rolled back only to %s",
+					commit, app.LastRelease)
+			}
+			lacks, err := findLacks(cmd.Context(), client, stopped)
 			if err != nil {
 				return err
 			}
-			lacks, err := findLacks(cmd.Context(), client, stopped, release)
-			if err != nil {
-				return err
-			}
-			return printLacks(client, release, lacks)
+			return printLacks(client, lacks)
 		},
 	}
 	cmd.Flags().StringVar(&commit, "for", "", "the release, by its heading in the changelog")
@@ -46,24 +46,20 @@ settings instead.`,
 	return cmd
 }
 
-func releaseOf(commit string) (app.Release, error) {
-	for _, release := range app.Releases() {
-		if strings.HasPrefix(strings.ToLower(strings.TrimSpace(commit)), string(release)) {
-			return release, nil
-		}
-	}
-	return "", usageError("--for: %q is no release; give one of %v", commit, app.Releases())
+// isLastRelease accepts the commit in any length that Git prints.
+func isLastRelease(commit string) bool {
+	const shortest = 7
+	commit = strings.TrimSpace(commit)
+	return strings.HasPrefix(commit, app.LastRelease) || commit == app.LastRelease[:shortest]
 }
 
-func findLacks(
-	ctx context.Context, client *clientFlags, stopped *settings.Flags, release app.Release,
-) ([]app.UnsupportedFeature, error) {
+func findLacks(ctx context.Context, client *clientFlags, stopped *settings.Flags) ([]app.UnsupportedFeature, error) {
 	if stopped.AnyGiven() && client.server == "" {
 		config, err := client.streams.load(stopped)
 		if err != nil {
 			return nil, err
 		}
-		return app.CheckStore(ctx, config.Options, release)
+		return app.CheckStore(ctx, config.Options)
 	}
 	var b *ledger.Backup
 	err := downloadBackup(ctx, client, func(body io.Reader) (err error) {
@@ -73,10 +69,11 @@ func findLacks(
 	if err != nil {
 		return nil, err
 	}
-	return app.CheckBackup(ctx, b, release)
+	return app.CheckBackup(ctx, b)
 }
 
-func printLacks(client *clientFlags, release app.Release, lacks []app.UnsupportedFeature) error {
+func printLacks(client *clientFlags, lacks []app.UnsupportedFeature) error {
+	const release = app.LastRelease
 	mustGo := slices.DeleteFunc(slices.Clone(lacks), func(l app.UnsupportedFeature) bool { return l.Remedy == "" })
 	mayStay := slices.DeleteFunc(slices.Clone(lacks), func(l app.UnsupportedFeature) bool { return l.Remedy != "" })
 	for _, l := range slices.Concat(mustGo, mayStay) {
@@ -89,11 +86,7 @@ func printLacks(client *clientFlags, release app.Release, lacks []app.Unsupporte
 	if len(mustGo) > 0 {
 		return fmt.Errorf("remove %d of these before you roll back to %s", len(mustGo), release)
 	}
-	but := ""
-	if slices.ContainsFunc(lacks, func(l app.UnsupportedFeature) bool { return l.Name == app.CheckpointsFeature }) {
-		but = ", but your steps will stop: each at its next move or restart, until you upgrade again"
-	}
-	client.printf("%s can run this store%s.\n", release, but)
+	client.printf("%s can run this store.\n", release)
 	return nil
 }
 

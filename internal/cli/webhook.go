@@ -31,7 +31,7 @@ type webhookFlags struct {
 	sendingFlags
 
 	format, routingKey, description string
-	group                           repeated
+	group                           []string
 	types                           []string
 }
 
@@ -64,7 +64,7 @@ shown again.`,
 	cmd.Flags().StringVar(&f.format, "format", "", webhook.FormatNames()+" (default: the events as JSON)")
 	cmd.Flags().StringVar(&f.routingKey, "routing-key", "", "PagerDuty's integration key")
 	parse.ListVar(cmd.Flags(), &f.types, "type", "the event types or families (default: orphan.*, or alarms with --format)")
-	cmd.Flags().Var(&f.group, "group", "only events of these groups, as in a,b")
+	cmd.Flags().StringArrayVar(&f.group, "group", nil, "only events of these groups, as in a,b")
 	f.register(cmd)
 	cmd.Flags().StringVar(&f.description, "description", "", "a note for people")
 	client.registerWithOutput(cmd)
@@ -92,7 +92,7 @@ func (f *webhookFlags) request(cmd *cobra.Command, client *clientFlags, to strin
 
 func webhookListCommand(s *streams) *cobra.Command {
 	client := &clientFlags{streams: s}
-	var group repeated
+	var group []string
 	cmd := &cobra.Command{
 		Use: "list", Short: "List the webhooks, with their pending and dead deliveries",
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -106,7 +106,7 @@ func webhookListCommand(s *streams) *cobra.Command {
 			return client.printJSON(map[string]any{"items": all})
 		},
 	}
-	cmd.Flags().Var(&group, "group", "only the webhooks that get events of these groups, as in a,b")
+	cmd.Flags().StringArrayVar(&group, "group", nil, "only the webhooks that get events of these groups, as in a,b")
 	client.registerWithOutput(cmd)
 	return cmd
 }

@@ -49,7 +49,7 @@ runs on another host, set --receive-on.`,
 		},
 	}
 	parse.ListVar(cmd.Flags(), &f.types, "type", "the event types or families (default: orphan.*)")
-	cmd.Flags().Var(&f.group, "group", "only events of these groups, as in a,b")
+	cmd.Flags().StringArrayVar(&f.group, "group", nil, "only events of these groups, as in a,b")
 	cmd.Flags().StringVar(&address, "receive-on", "127.0.0.1:0",
 		"this host's address for the calls; port 0 is any free one")
 	cmd.Flags().StringVar(&public, "url", "",

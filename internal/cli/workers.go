@@ -17,11 +17,11 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model/wire"
 )
 
-func workersCommand(s *streams, name string) *cobra.Command {
+func workersCommand(s *streams) *cobra.Command {
 	client := &clientFlags{streams: s}
 	var statuses, labels []string
 	cmd := &cobra.Command{
-		Use: name, Short: "List the workers", SuggestFor: []string{"ps", "pods", "nodes", "instances"},
+		Use: "workers", Short: "List the workers", SuggestFor: []string{"peers", "ps", "pods", "nodes", "instances"},
 		Example: "  coordsvc workers orders --label version=v2 --status healthy,draining",
 	}
 	parse.ListVar(cmd.Flags(), &statuses, "status", "only these: healthy, draining, stale, terminated")

@@ -14,6 +14,7 @@ import (
 	"github.com/coordsvc/coordsvc/client/rest"
 	"github.com/coordsvc/coordsvc/internal/cli/parse"
 	"github.com/coordsvc/coordsvc/internal/model/ranges"
+	"github.com/coordsvc/coordsvc/internal/model/wire"
 )
 
 func workloadPath(group string) string { return "/v1/workloads/" + url.PathEscape(group) }
@@ -50,7 +51,8 @@ func workloadShowCommand(s *streams) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			w, path, err := getOfGroup[rest.Workload](cmd.Context(), client, args[0], "")
+			path := groupPath(args[0])
+			w, err := get[decoded[rest.Workload]](cmd.Context(), client, path)
 			if err != nil {
 				return err
 			}
@@ -103,14 +105,9 @@ func heading(w *rest.Workload, declaredFirst []decoded[rest.Placement]) string {
 	if len(declaredFirst) > 0 && declaredFirst[0].value.Undeclared != nil {
 		kind = "reported"
 	}
-	counts := func(served int) string {
-		return fmt.Sprintf("%s: %d %s, %d served, %d missing, %d paused\n", w.Group, c.Declared, kind, served,
-			c.Missing, c.Paused)
-	}
-	if w.Health == nil { // an older service
-		return counts(c.Served)
-	}
-	return counts(min(w.Health.Working, c.Served)) + w.Health.State + ": " + printable(w.Health.Reason) + "\n"
+	h := wire.Value(w.Health)
+	return fmt.Sprintf("%s: %d %s, %d served, %d missing, %d paused\n%s: %s\n", w.Group, c.Declared, kind,
+		min(h.Working, c.Served), c.Missing, c.Paused, h.State, printable(h.Reason))
 }
 
 // shortage returns a line that says that the group's workers are at capacity, or "".
@@ -206,8 +203,8 @@ func workloadHistoryCommand(s *streams) *cobra.Command {
 each run.`,
 		Args: cobra.ExactArgs(2),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			below := "/subscriptions/" + url.PathEscape(args[1])
-			p, _, err := getOfGroup[rest.Placement](cmd.Context(), client, args[0], below)
+			path := groupPath(args[0]) + "/subscriptions/" + url.PathEscape(args[1])
+			p, err := get[decoded[rest.Placement]](cmd.Context(), client, path)
 			if err != nil {
 				return err
 			}

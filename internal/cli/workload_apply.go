@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
-	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -16,7 +15,7 @@ import (
 
 func workloadApplyCommand(s *streams) *cobra.Command {
 	client := &clientFlags{streams: s}
-	var files repeated
+	var files []string
 	var group string
 	dryRun := false
 	cmd := &cobra.Command{
@@ -48,7 +47,7 @@ Only group and subscriptions are required. An omitted setting gets its default.`
 			return apply(cmd.Context(), client, declared, dryRun)
 		},
 	}
-	cmd.Flags().VarP(&files, "file", "f", "a file, or - for standard input (required); repeat for more")
+	cmd.Flags().StringArrayVarP(&files, "file", "f", nil, "a file, or - for standard input (required); repeat for more")
 	cmd.Flags().StringVar(&group, "group", "", "apply only this group, which is also the default for a workload without a group")
 	cmd.Flags().BoolVar(&dryRun, "dry-run", false, "only show what would change")
 	client.registerWithOutput(cmd)
@@ -71,21 +70,6 @@ func (w *declaration) splitLists(ctx context.Context, client *clientFlags) {
 		}
 	}
 }
-
-// repeated is a flag that may be repeated. Its help shows the type string, as in older releases.
-type repeated []string
-
-// Set implements pflag.Value.
-func (r *repeated) Set(text string) error {
-	*r = append(*r, text)
-	return nil
-}
-
-// String implements pflag.Value.
-func (r *repeated) String() string { return strings.Join(*r, ",") }
-
-// Type implements pflag.Value.
-func (r *repeated) Type() string { return "string" }
 
 func apply(ctx context.Context, client *clientFlags, declared []declaration, dryRun bool) error {
 	put := func(w *declaration, query string) (decoded[rest.Workload], error) {
@@ -120,7 +104,7 @@ func apply(ctx context.Context, client *clientFlags, declared []declaration, dry
 			changed = append(changed, c)
 		}
 		printChanges(client, &results[i].value)
-		warnOfSettings(client.streams, &declared[i].request, &results[i].value) //nolint:gosec // G602: equally long
+		warnOfSettings(client.streams, &results[i].value)
 	}
 	return client.printJSON(map[string]any{"items": results, "changed_settings": changed})
 }
@@ -163,15 +147,9 @@ func printChanges(client *clientFlags, after *rest.Workload) {
 	}
 }
 
-// warnOfSettings warns of the settings in a request that have no effect.
-func warnOfSettings(s *streams, sent *rest.WorkloadRequest, got *rest.Workload) {
+// warnOfSettings warns of the settings that have no effect.
+func warnOfSettings(s *streams, got *rest.Workload) {
 	for _, warning := range wire.Value(got.Warnings) {
 		s.warnf("%s: %s", printable(got.Group), printable(warning))
-	}
-	if isTrue(sent.SharedSubscriptions) && !isTrue(got.SharedSubscriptions) ||
-		sent.HeartbeatTimeoutSeconds != nil && got.HeartbeatTimeoutSeconds == nil ||
-		sent.StuckAfterSeconds != nil && got.StuckAfterSeconds == nil {
-		s.warnf("%s: the service is too old for shared_subscriptions, heartbeat_timeout and stuck_after in a workload",
-			printable(got.Group))
 	}
 }

@@ -6,13 +6,13 @@ import (
 	"encoding/json"
 	"net/http"
 	"net/url"
-	"strings"
 	"time"
 
 	"github.com/go-json-experiment/json/jsontext"
 	"github.com/spf13/cobra"
 
 	"github.com/coordsvc/coordsvc/client/rest"
+	"github.com/coordsvc/coordsvc/internal/model/plaintext"
 )
 
 func checkpointCommand(s *streams) *cobra.Command {
@@ -52,7 +52,7 @@ coordsvc keeps replaced and lost checkpoints for 30 days. --history lists these 
 			}
 			if sets {
 				var body rest.CheckpointRequest
-				if err := json.Unmarshal([]byte(strings.TrimPrefix(value, byteOrderMark)), &body.Value); err != nil {
+				if err := json.Unmarshal([]byte(plaintext.Decode(value)), &body.Value); err != nil {
 					return usageError(`--set is not JSON such as 1042, '"a text"' or '{"page": 7}': %w`, err)
 				}
 				call.method = http.MethodPut

@@ -38,7 +38,7 @@ func workloadExportCommand(s *streams) *cobra.Command {
 		},
 	}
 	cmd.Flags().StringVar(&backup, "from-backup", "", "read from this backup file instead of the service")
-	cmd.Flags().BoolVar(&withFormer, "with-former", false, "add the former values; older versions cannot import them")
+	cmd.Flags().BoolVar(&withFormer, "with-former", false, "add the former values, so that they can be restored after the import")
 	client.registerInGroup(cmd)
 	return cmd
 }

@@ -71,7 +71,8 @@ func TestWorkloadFile_IsReadBackAsItWas(t *testing.T) {
 	w := rest.Workload{
 		Group: "no", Subscriptions: []string{"a,b", "007", "p-{0..3}", `q: "x" # y`}, AlertAfterSeconds: 1.5,
 		StartWithinSeconds: 86400, ReturnWithinSeconds: 90, ReportWithinSeconds: new(0.0), WhenCutOff: rest.CutOffStop,
-		LogsURL: new(`https://logs.example/?q={pod="{instance_id}"}#x`),
+		LogsURL:            new(`https://logs.example/?q={pod="{instance_id}"}#x`),
+		KeepRemovedSeconds: new(60.0), DismissAfterSeconds: new(0.0), SharedSubscriptions: new(true),
 	}
 	asYAML, err := workloadFile(&w)
 	require.NoError(t, err)
@@ -84,6 +85,7 @@ func TestWorkloadFile_IsReadBackAsItWas(t *testing.T) {
 			LogsURL:       w.LogsURL,
 			Subscriptions: w.Subscriptions, AlertAfterSeconds: new(1.5), StartWithinSeconds: new(86400.0),
 			ReturnWithinSeconds: new(90.0), ReportWithinSeconds: new(0.0), Place: new(false), WhenCutOff: &w.WhenCutOff,
+			KeepRemovedSeconds: new(60.0), DismissAfterSeconds: new(0.0), SharedSubscriptions: new(true),
 		}}}, got, text)
 	}
 }

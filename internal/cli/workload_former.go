@@ -40,10 +40,6 @@ func (f *formerFlags) run(ctx context.Context, client *clientFlags, args []strin
 		WithinSeconds: new(f.within.Seconds()),
 	}
 	if f.earlier {
-		// Ask first, because an older service would ignore --earlier.
-		if _, err := fetchFormerValues(ctx, client, args[0], body, true); err != nil {
-			return err
-		}
 		body.Earlier = new(true)
 	}
 	switch {
@@ -92,11 +88,7 @@ func fetchFormerValues(
 	if earlier {
 		query.Set("earlier", "true")
 	}
-	all, err := getAll[rest.FormerCheckpoint](ctx, client, formerValuesPath(group), query)
-	if earlier && len(all) > 0 && all[0].value.Earlier == nil {
-		return nil, usageError("this service is too old to keep earlier values")
-	}
-	return all, err
+	return getAll[rest.FormerCheckpoint](ctx, client, formerValuesPath(group), query)
 }
 
 func listFormerValues(ctx context.Context, client *clientFlags, group string, which rest.UndoRequest) error {
@@ -105,7 +97,7 @@ func listFormerValues(ctx context.Context, client *clientFlags, group string, wh
 		return err
 	}
 	switch earlier, err := fetchFormerValues(ctx, client, group, which, true); {
-	case which.Earlier != nil && err != nil:
+	case err != nil:
 		return err
 	case which.Earlier != nil:
 		all = slices.Insert(all, 0, earlier...)

@@ -42,9 +42,7 @@ func workloadFile(w *rest.Workload) (string, error) {
 	encoder.SetIndent(2)
 	err := encoder.Encode(map[string]any{"group": w.Group, "subscriptions": names})
 	for _, setting := range settingsOf(w) {
-		if !setting.OmitDefault || !setting.isDefault {
-			text.WriteString(setting.Key + ": " + setting.value + "\n")
-		}
+		text.WriteString(setting.Key + ": " + setting.value + "\n")
 	}
 	return text.String(), err
 }

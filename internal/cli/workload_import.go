@@ -167,13 +167,10 @@ func (in *groupImport) sendFormerValues(ctx context.Context, dryRun bool) error 
 		body := rest.ImportRequest{
 			DryRun: &dryRun, Subscriptions: []rest.ExportedSubscription{}, FormerCheckpoints: &part,
 		}
-		got, err := callFor[rest.ImportReply](ctx, in.client,
+		_, err := callFor[rest.ImportReply](ctx, in.client,
 			request{method: http.MethodPost, path: workloadPath(in.group) + "/import", body: body})
 		if err != nil {
 			return fmt.Errorf("in the part of the file from /former_checkpoints/%d on, %w", i*importBatchSize, err)
-		}
-		if got.FormerCheckpoints == nil {
-			return usageError("this service is too old to import former values; export without --with-former")
 		}
 	}
 	return nil

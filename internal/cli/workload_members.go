@@ -6,11 +6,11 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
-	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/coordsvc/coordsvc/client/rest"
+	"github.com/coordsvc/coordsvc/internal/model/plaintext"
 	"github.com/coordsvc/coordsvc/internal/model/ranges"
 )
 
@@ -26,7 +26,7 @@ standard input.`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			var value *json.RawMessage
 			if cmd.Flags().Changed("config") {
-				if err := json.Unmarshal([]byte(strings.TrimPrefix(config, byteOrderMark)), &value); err != nil {
+				if err := json.Unmarshal([]byte(plaintext.Decode(config)), &value); err != nil {
 					return usageError(`--config is not JSON such as '{"plan": "gold"}': %w`, err)
 				}
 			}
@@ -104,9 +104,6 @@ func (f *clientFlags) printCounts(total rest.MemberCounts) error {
 func typedMembers(cmd *cobra.Command, client *clientFlags, group string, args []string) ([]string, error) {
 	typed := slices.DeleteFunc(slices.Clone(args), func(arg string) bool { return arg == "-" })
 	patterns := client.subscriptionsIn(cmd.Context(), group, typed)
-	if len(patterns) > len(typed) {
-		client.streams.warnf("commas separate names; to give a name that has one, pass it to - on standard input")
-	}
 	if len(typed) < len(args) {
 		text, err := readText("-", cmd.InOrStdin())
 		if err != nil {

@@ -19,7 +19,6 @@ func TestWorkloadSet_KeepsTheOtherSettings(t *testing.T) {
 		"shared_subscriptions": true, "stuck_after_seconds": 0.0, "heartbeat_timeout_seconds": 60.0,
 	})
 	assert.NotContains(t, service.bodies[len(service.bodies)-1], "dismiss_after_seconds")
-	assert.Contains(t, errOut, "the service is too old", "its response lacks the new settings")
 }
 
 func TestWorkloadSet_RefusesASettingInPlaceOfTheGroup(t *testing.T) {

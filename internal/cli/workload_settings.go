@@ -24,8 +24,7 @@ import (
 type workloadSetting struct {
 	model.WorkloadSetting
 
-	value     string
-	isDefault bool
+	value string
 }
 
 // settingsOf returns a workload's settings, or the defaults for nil.
@@ -35,12 +34,11 @@ func settingsOf(w *rest.Workload) (all []workloadSetting) {
 	_ = json.Unmarshal(text, &byKey) // that text is an object, or null
 	defaults := model.DefaultWorkload("")
 	for _, s := range model.WorkloadSettings() {
-		usual := formatSettingValue(s.Value(&defaults))
-		value := usual
+		value := formatSettingValue(s.Value(&defaults))
 		if given := byKey[s.APIKey()]; given != nil {
 			value = formatSettingValue(given)
 		}
-		all = append(all, workloadSetting{s, value, value == usual})
+		all = append(all, workloadSetting{s, value})
 	}
 	return all
 }

@@ -81,7 +81,7 @@ func explainSkipped(ctx context.Context, client *clientFlags, group string, name
 		case p.Phase != "serving":
 			client.streams.warnf("%s has not started as a step yet", name)
 		default:
-			client.streams.warnf("%s is no step, or the package of %s is too old to run one on request", name,
+			client.streams.warnf("%s is no step, or %s reports no results of its steps", name,
 				textOr(p.Owner, ""))
 		}
 	}

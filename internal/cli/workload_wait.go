@@ -33,16 +33,12 @@ out. If the workers choose their own work, a crash loop gives 6 only with --fail
 			if w.version == "" {
 				return usageError("--version is missing or empty; give the label version of the new workers")
 			}
-			byTimeout := cmd.Flags().Changed("timeout") && !cmd.Flags().Changed("wait-timeout") // as in kubectl
-			if byTimeout {
+			if cmd.Flags().Changed("timeout") && !cmd.Flags().Changed("wait-timeout") { // as in kubectl
 				limit = w.client.timeout
 				w.client.timeout = min(limit, callTimeout)
 			}
 			w.client.warnOfUnknownGroups(cmd.Context(), w.group)
 			err := await(cmd.Context(), w.client, limit, w.look)
-			if err != nil && exitCode(err) == exitWaitEnded {
-				w.hintAtOldUses(byTimeout)
-			}
 			if w.last.text != nil {
 				err = cmp.Or(err, w.client.printJSON(w.last))
 			}
@@ -67,18 +63,6 @@ type rolloutWait struct {
 	// hasWaited is true once a poll has found the rollout unfinished.
 	hasWaited bool
 	last      decoded[rest.Rollout]
-}
-
-// hintAtOldUses explains a timeout to a script that was written for release 3a8643e, whose wait would have ended
-// earlier.
-func (w *rolloutWait) hintAtOldUses(byTimeout bool) {
-	if byTimeout {
-		w.client.streams.warnf("--timeout has limited the whole wait; to wait longer, add --wait-timeout 10m")
-	}
-	if r := &w.last.value; len(r.Versions) == 1 && r.Versions[0].Workers > 0 && r.Counts.Missing > 0 &&
-		!isTrue(r.Watched) {
-		w.client.streams.warnf("a group's first version never exits with 6; treat the exit code 5 as a failure too")
-	}
 }
 
 func (w *rolloutWait) look(ctx context.Context) error {
@@ -118,9 +102,6 @@ func (w *rolloutWait) look(ctx context.Context) error {
 		return w.crashLoop(errors.New(printable(j.Summary)))
 	case j != nil:
 		return pending("%s%s", printable(j.Summary), waitingFor(r))
-	case isTrue(r.Watched) && len(judged.Failing) > 0: // the leader is of an earlier release
-		return w.crashLoop(fmt.Errorf("%s is failing, because the workers of %s keep crashing", w.version,
-			printable(judged.Failing[0])))
 	}
 	return w.progress(r, judged)
 }

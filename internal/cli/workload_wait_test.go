@@ -3,12 +3,9 @@ package cli
 import (
 	"fmt"
 	"net/http"
-	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
-
-	"github.com/coordsvc/coordsvc/client/rest"
 )
 
 func TestWorkloadWait_ExitsWithTheVerdict(t *testing.T) {
@@ -29,29 +26,6 @@ func TestWorkloadWait_ExitsWithTheVerdict(t *testing.T) {
 		assert.Equal(t, want.code, code, verdict)
 		assert.Contains(t, out+errOut, want.prints)
 	}
-}
-
-func TestWorkloadWait_EndsAtAWatchedCrashLoopOnlyWithFailFast(t *testing.T) {
-	const rollout = `{"verdict": "progressing", "watched": true, "versions": [{"version": "v2", "failing": ["s-1"]}]}`
-	for flag, want := range map[string]int{"--wait-timeout=200ms": 5, "--fail-fast": 6} {
-		service := newFakeService(t, answer{status: http.StatusOK, body: rollout})
-		code, _, errOut := execute(t, nil, "workload", "wait", "g", "--version", "v2", flag, "--server", service.URL)
-		assert.Equal(t, want, code, flag)
-		if want == 6 {
-			assert.Contains(t, errOut, "v2 is failing, because the workers of s-1 keep crashing")
-		}
-	}
-}
-
-func TestHintAtOldUses_SaysWhatToWrite(t *testing.T) {
-	var said strings.Builder
-	w := rolloutWait{client: &clientFlags{streams: &streams{err: &said}}}
-	w.last.value.Versions = []rest.RolloutVersion{{Workers: 1}}
-	w.hintAtOldUses(false)
-	assert.Empty(t, said.String())
-	w.last.value.Counts.Missing = 4
-	w.hintAtOldUses(true)
-	assert.Regexp(t, "(?s)add --wait-timeout.*treat the exit code 5", said.String())
 }
 
 func TestWorkloadWait_PrintsTheJudgementOfWatchedWork(t *testing.T) {

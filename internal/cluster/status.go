@@ -93,8 +93,7 @@ func (r *Replica) ownURL(ctx context.Context) string {
 	return r.replicaURL
 }
 
-// otherURLs returns the addresses of the other replicas, from the leader's last reply. A leader of version e4b7771
-// lists none.
+// otherURLs returns the addresses of the other replicas, from the leader's last reply.
 func (r *Replica) otherURLs() []string {
 	urls := r.knownURLs()
 	if last := r.last.Load(); last != nil && !slices.Contains(urls, last.URL) {

@@ -15,9 +15,7 @@ func (c *Coordinator) Backup(ctx context.Context, w io.Writer) error {
 		return model.ErrNotLeading
 	}
 	c.auditAction(ctx, model.Change{Kind: "store", Name: c.opts.StoreKind})
-	origin := c.opts.Origin
-	origin.Respelled = ledger.EscapesKeys(c.opts.Store)
-	if err := ledger.WriteBackup(w, c.View(), origin, c.opts.Now()); err != nil {
+	if err := ledger.WriteBackup(w, c.View(), c.opts.Origin, c.opts.Now()); err != nil {
 		return fmt.Errorf("write the backup: %w", err)
 	}
 	return nil

@@ -25,9 +25,6 @@ type Lease struct {
 	// Starting is true if the worker has not begun its work as the leader yet. Such a worker gets a new epoch if its
 	// current one is older than coordsvc's last failover.
 	Starting bool
-	// GroupInBody is true if the request named its group in the body, and not in the URL. The first version of coordsvc
-	// ignored a group in the body.
-	GroupInBody bool
 }
 
 // These limit the duration of a lease.
@@ -36,26 +33,13 @@ const (
 	maxElectionTTL = time.Hour
 )
 
-func withDefaultGroup(k model.ElectionKey) model.ElectionKey {
-	k.Group = cmp.Or(k.Group, model.DefaultGroup)
-	return k
-}
-
-// ElectionOf returns the group and name under which the lease's election is stored.
-func (c *Coordinator) ElectionOf(t Lease) model.ElectionKey {
-	return electionOf(c.View(), &t)
-}
-
-func electionOf(v *state.State, t *Lease) model.ElectionKey {
-	k := withDefaultGroup(model.ElectionKey{Group: t.Group, Name: t.Name})
-	if t.GroupInBody {
-		return elections.StoredKey(v, k, t.Identity, t.Epoch)
-	}
-	return k
+// Election returns the group and name of the lease's election.
+func (t *Lease) Election() model.ElectionKey {
+	return model.ElectionKey{Group: cmp.Or(t.Group, model.DefaultGroup), Name: t.Name}
 }
 
 func (c *Coordinator) checkLease(t *Lease, more ...model.FieldError) error {
-	k := withDefaultGroup(model.ElectionKey{Group: t.Group, Name: t.Name})
+	k := t.Election()
 	var wrong *model.InvalidError
 	if !errors.As(
 		c.checkIDs(idField{"/group", k.Group}, idField{"/name", k.Name}, idField{"/identity", t.Identity}),
@@ -83,7 +67,7 @@ func (c *Coordinator) AcquireElection(ctx context.Context, t Lease) (e query.Ele
 	if err := c.checkLease(&t, more...); err != nil {
 		return e, false, err
 	}
-	k := c.ElectionOf(t)
+	k := t.Election()
 	name := state.Name(k.Group, k.Name)
 	current := c.View().Elections.Get(name)
 	leads := current.Active() && current.Identity == t.Identity && current.TTL == t.TTL
@@ -93,18 +77,16 @@ func (c *Coordinator) AcquireElection(ctx context.Context, t Lease) (e query.Ele
 	}
 	done, err := commit(ctx, c, k.Group, func(d *state.Draft) (createResult[*state.Election], error) {
 		if t.Starting {
-			stored := electionOf(&d.State, &t)
-			elections.ExpireInheritedLease(d, stored, t.Identity)
-			if !elections.MayStart(d, stored, t.Identity) {
-				return createResult[*state.Election]{d.Elections.Get(state.Name(stored.Group, stored.Name)), false}, nil
+			elections.ExpireInheritedLease(d, k, t.Identity)
+			if !elections.MayStart(d, k, t.Identity) {
+				return createResult[*state.Election]{d.Elections.Get(name), false}, nil
 			}
 		}
-		// ExpireInheritedLease may have ended a term in the default group, so look the election up again.
-		is, leads, refused := c.rules.Elections().Acquire(d, electionOf(&d.State, &t), t.Identity, t.TTL)
+		is, leads, refused := c.rules.Elections().Acquire(d, k, t.Identity, t.TTL)
 		if leads {
 			// Expired leases are handled last in a ledger entry, so replace the old lease now. Otherwise its expiry
 			// could end the term that this response grants.
-			c.monitor.Leases.Replace(state.Name(is.Group, is.Name), t.TTL)
+			c.monitor.Leases.Replace(name, t.TTL)
 		}
 		return createResult[*state.Election]{is, leads}, refused
 	})
@@ -115,7 +97,6 @@ func (c *Coordinator) AcquireElection(ctx context.Context, t Lease) (e query.Ele
 	case !done.created:
 		c.opts.Metrics.Acquire("lost")
 	default:
-		k = done.record.Key()
 		// Restart the lease's timer now that the result is stored. The worker started its own timer when it sent the
 		// request. So the worker's lease always ends first.
 		c.renewLease(done.record)
@@ -137,7 +118,7 @@ func (c *Coordinator) RenewElection(ctx context.Context, t Lease) (query.Electio
 	if err := c.checkLease(&t, more...); err != nil {
 		return query.Election{}, err
 	}
-	k := c.ElectionOf(t)
+	k := t.Election()
 	current, err := elections.CheckHolder(c.View(), k, t.Identity, t.Epoch)
 	// The lease may have just expired. Check again as a command, which runs in order with expiries and so gives a
 	// definite response.
@@ -170,8 +151,8 @@ func (c *Coordinator) ReleaseElection(ctx context.Context, t Lease) (query.Elect
 	if err := c.checkLease(&t); err != nil {
 		return query.Election{}, err
 	}
-	ended, err := commit(ctx, c, c.ElectionOf(t).Group, func(d *state.Draft) (*state.Election, error) {
-		k := electionOf(&d.State, &t)
+	k := t.Election()
+	ended, err := commit(ctx, c, k.Group, func(d *state.Draft) (*state.Election, error) {
 		return elections.Resign(d, k, t.Identity, t.Epoch, c.monitor.Leases.RenewedAt(state.Name(k.Group, k.Name)))
 	})
 	if err != nil {

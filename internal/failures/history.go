@@ -12,13 +12,10 @@ type History struct {
 	// BadRuns lists the most recent runs that failed or crashed, oldest first. While Streak is 0, each is dropped once
 	// it is older than LoopWindow.
 	BadRuns []BadRun `json:"bad_runs,omitempty"`
-	// Losses is a copy of the newest crashes in BadRuns. Version e4b7771 of coordsvc reads this field instead of
-	// BadRuns. PutPlacement sets it.
+	// Losses is what store format 2 has instead of BadRuns. It is empty once the record is loaded.
 	Losses []BadRun `json:"losses,omitempty"`
 	// Streak counts the bad runs since the last run that proved healthy. They are the last elements of BadRuns.
 	Streak int `json:"streak,omitempty"`
-	// FirstFailing is stored only for older releases: see state/placement_released.go.
-	FirstFailing *string `json:"first_failing,omitempty"`
 	// VersionFailures is set while the subscription's failures count against the new version of the group's rollout.
 	VersionFailures *VersionFailures `json:"marks,omitempty"`
 	// Exempt is true if the current streak is not the fault of a new version. Read it with ExemptIn.
@@ -69,11 +66,6 @@ type BadRun struct {
 	Suspects int `json:"accused,omitempty"`
 	// HeldBefore is the most subscriptions that a worker ran before the group's series of crashes began, or 0.
 	HeldBefore int `json:"held_before,omitempty"`
-	// Convicts and Redeemed are stored only for older releases: see state/placement_released.go.
-	Convicts bool `json:"convicts,omitempty"`
-	Redeemed bool `json:"redeemed,omitempty"`
-	// Position is set and read only by older releases.
-	Position *int64 `json:"position,omitempty"`
 }
 
 // MaxBadRuns limits the bad runs that a placement keeps. A longer streak keeps its first run and its newest ones.

@@ -21,13 +21,11 @@ import (
 
 const backupFormat = "coordsvc-backup-1"
 
-// Origin identifies the cluster and store from which a backup was taken. It is empty in backups from version 3a8643e.
+// Origin identifies the cluster and store from which a backup was taken. It is empty in store format 3.
 type Origin struct {
 	Cluster string `json:"cluster,omitempty"`
 	// Store is the kind of store, as `coordsvc store copy` names it.
 	Store string `json:"store,omitempty"`
-	// Respelled is true if that store escaped some of its keys. See EscapesKeys.
-	Respelled bool `json:"respelled,omitempty"`
 }
 
 type backupHeader struct {
@@ -126,6 +124,3 @@ func (b *Backup) Append(context.Context, string, Entry) error { return errors.Er
 
 // Resumed implements Resumer.
 func (b *Backup) Resumed() uint64 { return b.entry }
-
-// EscapesKeys reports whether the store from which the backup was taken escapes some keys.
-func (b *Backup) EscapesKeys() bool { return b.Respelled }

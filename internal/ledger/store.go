@@ -121,9 +121,3 @@ func (e Entry) Hash(session string) string {
 	}
 	return hex.EncodeToString(h.Sum(nil)[:16])
 }
-
-// EscapesKeys reports whether a loaded store has escaped some keys in a way that older releases cannot read.
-func EscapesKeys(s Store) bool {
-	r, can := s.(interface{ EscapesKeys() bool })
-	return can && r.EscapesKeys()
-}

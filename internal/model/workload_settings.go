@@ -13,9 +13,6 @@ type WorkloadSetting struct {
 	Value func(*Workload) any
 	// OnlyPlaced is true if the setting means nothing to watched workers.
 	OnlyPlaced bool
-	// OmitDefault is true if older releases of the commands reject the key, so that a file leaves it out while it has
-	// its default.
-	OmitDefault bool
 }
 
 // APIKey returns the setting's name in the API and in the audit.
@@ -48,23 +45,23 @@ func WorkloadSettings() []WorkloadSetting {
 		},
 		{
 			Key: "keep_removed", Help: "how long a removed member's checkpoint is kept for its return",
-			OnlyPlaced: true, OmitDefault: true, Value: func(w *Workload) any { return w.KeepRemoved },
+			OnlyPlaced: true, Value: func(w *Workload) any { return w.KeepRemoved },
 		},
 		{
 			Key: "dismiss_after", Help: "how long an undeclared orphan stays open; 0s: until it is resolved",
-			OmitDefault: true, Value: func(w *Workload) any { return w.DismissAfter },
+			Value: func(w *Workload) any { return w.DismissAfter },
 		},
 		{
 			Key: "shared_subscriptions", Help: "true: several workers may report one subscription, as of one queue",
-			OmitDefault: true, Value: func(w *Workload) any { return w.Shared },
+			Value: func(w *Workload) any { return w.Shared },
 		},
 		{
 			Key: "heartbeat_timeout", Help: "how long until a silent worker is stale; null: the service's setting",
-			OmitDefault: true, Value: func(w *Workload) any { return w.HeartbeatTimeout },
+			Value: func(w *Workload) any { return w.HeartbeatTimeout },
 		},
 		{
 			Key: "stuck_after", Help: "how long work may make no progress, or off; null: the service's setting",
-			OmitDefault: true, Value: func(w *Workload) any { return w.StuckAfter },
+			Value: func(w *Workload) any { return w.StuckAfter },
 		},
 		{
 			Key: "place", Help: "false: only watch the workers", OnlyPlaced: true,

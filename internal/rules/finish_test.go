@@ -72,16 +72,6 @@ func TestShutdown_IgnoresFinishedFlagFromAnotherProcess(t *testing.T) {
 	assert.Equal(t, model.OutcomeRejoined, w.beat(heartbeatOf(1, "s")))
 }
 
-func TestShutdown_ZeroTimeoutAfterEmptyHeartbeatFinishesTheDrain(t *testing.T) {
-	t.Parallel()
-	w := newWorld(t, start, timeout)
-	w.beat(heartbeatOf(1, "s"))
-	w.beat(heartbeatOf(0))
-	w.notify(model.Shutdown{Subscriptions: []string{"s"}, HasSubscriptions: true})
-	assert.Equal(t, 1, w.orphans(model.OrphanOpen))
-	assert.True(t, w.mayBegin("s"))
-}
-
 func TestHandsOver_FreesEachSubscriptionAsItStops(t *testing.T) {
 	t.Parallel()
 	for _, uses := range []bool{true, false} {

@@ -352,19 +352,6 @@ func TestFillWorker_OldWorkerSkipsRetriesForTheNewVersion(t *testing.T) {
 	assert.Equal(t, "new", c.record("s").Next)
 }
 
-func TestPutPlacement_StoresMarksWhereAReleasedLeaderReadsThem(t *testing.T) {
-	t.Parallel()
-	c := badCanary(t)
-	require.Len(t, c.record("s").BadRuns, 3)
-	for _, run := range c.record("s").BadRuns {
-		assert.True(t, run.Convicts && !run.Redeemed)
-	}
-	c.finish("new")
-	for _, run := range c.record("s").BadRuns {
-		assert.True(t, !run.Convicts && run.Redeemed)
-	}
-}
-
 func TestUpdateRolloutAlarm_IsOpenWhileTheVerdictIsFailing(t *testing.T) {
 	t.Parallel()
 	for reason, end := range map[string]func(*crew){

@@ -245,15 +245,6 @@ func TestPlace_AnInterruptedSlowStartRaisesNoAlarm(t *testing.T) {
 	assert.True(t, c.record("s").Unserved, "its owner has not stopped within alert_after")
 }
 
-func TestPutPlacement_StoresOnlyCrashesWhereTheReleasedVersionReadsThem(t *testing.T) {
-	t.Parallel()
-	c := alone(t, "")
-	c.failAndRetry()
-	c.join("a", "s")
-	require.Len(t, c.record("s").BadRuns, 2)
-	assert.Len(t, c.record("s").Losses, 1)
-}
-
 func TestUpdateAlarm_ARetryThatRunsDelaysTheAlarmUntilItFails(t *testing.T) {
 	t.Parallel()
 	for _, fails := range []bool{false, true} {

@@ -13,8 +13,6 @@ type Credential struct {
 	Claims        []string `json:"claims,omitempty"`
 	BindToPod     bool     `json:"bind_to_pod,omitempty"`
 	RateLimit     string   `json:"rate_limit,omitempty"`
-	// RightsAddUp is a copy of the token file's setting rights_add_up, which applies only to single sign-on identities.
-	RightsAddUp bool `json:"rights_add_up,omitempty"`
 	// CreatedAt and ExpiresAt are strings, because the token file may have times beyond the year 9999, which time.Time
 	// cannot encode as JSON.
 	CreatedAt string `json:"created_at,omitempty"`

@@ -52,6 +52,5 @@
 //	secret/journal/     the newest entry that has lost events
 //	secret/features/    the features in use: see feature_list.go
 //
-// The families below secret/ are not secret. docs/compatibility.md explains their prefix, and CONTRIBUTING.md
-// how to add a family.
+// The families below secret/ are not secret. CONTRIBUTING.md explains their prefix, and how to add a family.
 package state

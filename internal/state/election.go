@@ -22,8 +22,8 @@ type Election struct {
 	// Restarted is true once the leader has sent an acquire with starting=true, a third of the TTL or more after it
 	// won. The rules accept only one such request in a term: see elections.MayStart.
 	Restarted bool `json:"restarted,omitempty"`
-	// Grouped is false only in records from the first version of coordsvc. That version sometimes ignored the requested
-	// group, and stored the election in the default group.
+	// Grouped is true in every new record. Without it, release 19255823 would send requests of other groups to this
+	// election after a rollback.
 	Grouped bool `json:"grouped,omitempty"`
 }
 

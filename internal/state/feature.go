@@ -34,8 +34,7 @@ func newFeatureLog() FeatureLog {
 	return FeatureLog{newTable[FeaturesInUse](extensionPrefix + "features")}
 }
 
-// Stored returns the features that the most recent leader found in use. Leaders of older releases may not have updated
-// the list.
+// Stored returns the features that the most recent leader found in use.
 func (t *FeatureLog) Stored() []Feature {
 	if r := t.Get(featuresName); r != nil {
 		return r.InUse
@@ -51,33 +50,22 @@ func (t *FeatureLog) IsInUse(name string) bool {
 // featureUsage counts the records of a table that use a feature.
 type featureUsage struct {
 	feature *Feature
-	uses    func(name string, r any) bool
+	uses    func(r any) bool
 	records int
 }
 
 func addFeature[R any](t *Table[*R], f Feature, uses func(*R) bool) {
-	t.usages = append(
-		t.usages,
-		featureUsage{feature: &f, uses: func(_ string, r any) bool { return uses(table.As[*R](r)) }},
-	)
+	t.usages = append(t.usages, featureUsage{feature: &f, uses: func(r any) bool { return uses(table.As[*R](r)) }})
 }
 
-// addFeatureForRecord registers a feature that counts as in use as long as the named record exists.
-func addFeatureForRecord[R any](t *Table[*R], record string, f Feature) {
-	t.usages = append(
-		t.usages,
-		featureUsage{feature: &f, uses: func(name string, _ any) bool { return name == record }},
-	)
-}
-
-func countUsages(t *anyTable, s *State, name string, old, r any) {
+func countUsages(t *anyTable, s *State, old, r any) {
 	for i := range t.usages {
 		u := &t.usages[i]
 		was := u.records > 0
-		if old != nil && u.uses(name, old) {
+		if old != nil && u.uses(old) {
 			u.records--
 		}
-		if r != nil && u.uses(name, r) {
+		if r != nil && u.uses(r) {
 			u.records++
 		}
 		s.featuresChanged = s.featuresChanged || was != (u.records > 0)
@@ -97,29 +85,14 @@ func featureUsesOf(t *anyTable) (all []FeatureUse) {
 	for _, u := range t.usages {
 		all = append(all, FeatureUse{*u.feature, u.records, func(limit int) (names []string) {
 			for name, r := range table.Tree(&t.Rows).Scan {
-				if u.uses(name, r) && len(names) < limit {
-					names = append(names, labelOf(name, r))
+				if u.uses(r) && len(names) < limit {
+					names = append(names, strings.Join(Parts(name), "/"))
 				}
 			}
 			return names
 		}})
 	}
 	return all
-}
-
-// labelOf returns the name by which an operator knows a record.
-func labelOf(name string, record any) string {
-	switch r := record.(type) {
-	case *Credential:
-		return r.Name
-	case *JournalCut:
-		return fmt.Sprint("up to entry ", r.Number)
-	case *Delivery:
-		return r.AlarmKey.Group + "/" + string(r.AlarmKey.Alarm)
-	case *Offer:
-		return r.Group
-	}
-	return strings.Join(Parts(name), "/")
 }
 
 // FeatureUses returns each feature that this version knows, also those without records.
@@ -134,7 +107,7 @@ func (s *State) FeatureUses() (all []FeatureUse) {
 func (s *State) NewerFeatures() []Feature {
 	known := s.FeatureUses()
 	return slices.DeleteFunc(slices.Clone(s.Features.Stored()), func(f Feature) bool {
-		return slices.ContainsFunc(known, func(u FeatureUse) bool { return u.Name == f.Name })
+		return f.inBaseline() || slices.ContainsFunc(known, func(u FeatureUse) bool { return u.Name == f.Name })
 	})
 }
 

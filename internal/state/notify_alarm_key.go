@@ -17,8 +17,8 @@ type AlarmKey struct {
 	Group string          `json:"group"`
 }
 
-// storedAlarmKey is the stored form of an AlarmKey. Newer kinds of alarm go into the field Later, because release
-// c0572bf would panic on them. That release then sends them as plain events.
+// storedAlarmKey is the stored form of an AlarmKey. Newer kinds of alarm go into the field Later, so that a
+// version which does not know them sends them as plain events after a rollback.
 type storedAlarmKey struct {
 	plainAlarmKey
 

@@ -24,8 +24,6 @@ type PeerAlarm struct {
 	// Unnamed is true if the alarm includes a problem that belongs to no subscription: a version's crash loop, or the
 	// crash of a group's last worker while it was idle.
 	Unnamed bool `json:"unnamed,omitempty"`
-	// Restarts is written only by version 523d3a9, for a crash loop.
-	Restarts bool `json:"restarts,omitempty"`
 	// Due is when the alarm must be evaluated again even if nothing else changes, or zero.
 	Due time.Time `json:"due,omitzero"`
 }

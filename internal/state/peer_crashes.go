@@ -73,7 +73,7 @@ type CrashStreak struct {
 	// LongestPause is the longest time between one crash and the start of the next process that crashed.
 	LongestPause time.Duration `json:"longest_pause_ns,omitempty"`
 	// DormantSince is when workers of other versions took over the work, or zero. DormantCount is the Count at that
-	// time. It is a separate field, because an older release would raise the alarm again if Count were set.
+	// time.
 	DormantSince time.Time `json:"dormant_since,omitzero"`
 	DormantCount int       `json:"dormant_count,omitempty"`
 	// Due is when the streak must be evaluated again even if nothing else changes, or zero.

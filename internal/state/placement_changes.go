@@ -183,7 +183,6 @@ func (d *Draft) EnqueueWorker(name string) { d.dirtyWorkers.Insert(name) }
 func (d *Draft) PutPlacement(name string, x *Placement) {
 	old := d.Placements.Get(name)
 	if x != nil {
-		x.fillLegacyFields()
 		if x.Next == "" {
 			x.NextReason = ""
 		}

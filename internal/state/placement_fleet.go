@@ -13,9 +13,6 @@ type Fleet struct {
 	Group string `json:"group"`
 	// ChangedAt is when a worker last joined, left or began to drain.
 	ChangedAt time.Time `json:"changed_at"`
-	// RestlessSince is a copy of ChangedAt, which is stored only for older releases. They rebalance at most ten minutes
-	// after this time.
-	RestlessSince time.Time `json:"restless_since"`
 	// JoinedAt is when a worker last joined, and DrainedAt when one last began to drain or was cordoned.
 	JoinedAt  time.Time `json:"joined_at,omitzero"`
 	DrainedAt time.Time `json:"drained_at,omitzero"`
@@ -31,7 +28,7 @@ type Fleet struct {
 	// GatherUntil is set after the store was emptied or restored, while running workers have time to send a heartbeat.
 	// Read it with State.OwnerUnknownUntil.
 	GatherUntil time.Time `json:"gather_until,omitzero"`
-	// NewestVersion is the version label of the worker that joined last. Released versions prefer that version.
+	// NewestVersion is the version label of the worker that joined last.
 	NewestVersion string `json:"newest,omitempty"`
 	// Due is when the next of the fleet's waiting periods ends, or zero.
 	Due time.Time `json:"due,omitzero"`

@@ -19,8 +19,7 @@ type Offer struct {
 	// CanServe has the names and the closed ranges. Each of them should run while it is offered.
 	CanServe []string `json:"can_serve"`
 	// Prefixes are the prefixes of the open ranges, such as "tenant-{..}". An open range declares no subscriptions, and
-	// only matches those that are declared elsewhere. It is kept apart from CanServe, because release e4b7771 would
-	// read it as an empty name.
+	// only matches those that are declared elsewhere.
 	Prefixes []string `json:"prefixes,omitempty"`
 }
 

@@ -54,8 +54,6 @@ type Rollout struct {
 	FirstDrainAt time.Time `json:"first_drain_at,omitzero"`
 	// Uncertain is true if heartbeats could not arrive for a part of the rollout, so that its times may be wrong.
 	Uncertain bool `json:"uncertain,omitempty"`
-	// Due is written only by version 219b78f.
-	Due time.Time `json:"due,omitzero"`
 	// Left says why the rollout ended without completing.
 	Left string `json:"left,omitempty"`
 }

@@ -46,13 +46,14 @@ func TestDraft_KeepsUnknownFieldsWhileTheirObjectExists(t *testing.T) {
 	assert.NotContains(t, string(d.Close()["peer/g/a"]), "zone", "this is another peer")
 }
 
-func TestRecordFeatures_KeepsThoseOfANewerVersion(t *testing.T) {
+func TestLoad_DropsRetiredFieldsAndKeepsOtherUnknownOnes(t *testing.T) {
 	t.Parallel()
-	const key = "secret/features/in-use"
-	d := Draft{State: New()}
-	require.NoError(t, d.Load(map[string][]byte{key: []byte(`{"in_use": [{"name": "colours", "since": "abc1234"}]}`)}))
-	d.Open(time.Now())
-	d.PutMember(Name("g", "s"), &Member{Group: "g"})
-	d.RecordFeatures()
-	assert.Regexp(t, `"name":"members".*"name":"colours"`, string(d.Close()[key]))
+	const key = "secret/placement/g/s"
+	const run = `{"at": "2026-01-02T03:04:05Z", "convicts": true, "position": 7, "colour": "red"}`
+	s := New()
+	require.NoError(t, s.Load(map[string][]byte{key: []byte(`{"group": "g", "subscription": "s", "first_failing": "v2",
+		"position_hint": 1, "bad_runs": [` + run + `], "losses": [{"at": "2026-01-02T03:04:05Z"}]}`)}))
+	written := string(maps.Collect(s.Records())[key])
+	assert.NotRegexp(t, `first_failing|convicts|"position"|losses`, written)
+	assert.Regexp(t, `"colour":"red".*"position_hint":1`, written)
 }

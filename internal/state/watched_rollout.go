@@ -16,8 +16,7 @@ type WatchedVersions struct {
 	Versions []string `json:"versions"`
 }
 
-// WatchedTables has the history of watched workers. These tables are separate from those of placed work, because older
-// releases would misread the records there.
+// WatchedTables has the history of watched workers.
 type WatchedTables struct {
 	WatchedRuns     WatchedRuns
 	WatchedRollouts Rollouts

@@ -135,7 +135,7 @@ func (s *site) handleAction(w http.ResponseWriter, r *http.Request, name string)
 			"It was started with --read-only. Use the API, or the dashboard of another replica.")
 		return
 	case p.reader.refusesAction(name):
-		s.forbidGroup(w, r, "", requiredScope(name))
+		s.forbidGroup(w, r)
 		return
 	case !p.mayDo(name):
 		s.refuse(auth.RefusedScope)

@@ -58,7 +58,7 @@ func remedyTextsOf(kind model.RemedyKind) remedyTexts {
 		},
 		model.RemedyRun: {
 			button: "Run now", title: "Run {} now?", done: "Asked for a step of %s",
-			noChange: "It is paused, or its worker's package is too old for this",
+			noChange: "It is paused, or its worker reports no results of its steps",
 			effects:  []any{"Its owner runs one more step, after any that is under way.", "Its schedule stays."},
 		},
 		model.RemedyForce: {
@@ -155,7 +155,7 @@ func whyNoEffect(kind model.RemedyKind, x *query.Placement) string {
 	case kind == model.RemedyRun && x.Pause != nil:
 		return withShortName("%s is paused. Resume it first", x.Subscription)
 	case kind == model.RemedyRun && x.Step == nil:
-		return withShortName("The package that runs %s is too old for this. Upgrade its workers", x.Subscription)
+		return withShortName("The worker that runs %s reports no results of its steps", x.Subscription)
 	}
 	return ""
 }

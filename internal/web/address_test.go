@@ -186,7 +186,6 @@ func TestDrainsKeepTheirFiltersInTheAddress(t *testing.T) {
 	second := get(t, h, "/drains?cursor=page2").Body.String()
 	assert.NotContains(t, second, "data-overdue", "the overdue stand above the first page")
 	assert.Equal(t, http.StatusBadRequest, get(t, h, "/drains?cursor=nonsense").Code)
-	assert.Equal(t, http.StatusNotFound, get(t, h, "/drains?part=drains").Code, "a tab of an older version reloads")
 }
 
 func TestGroupSwitch_OpensTheGroupsPageFromAnywhere(t *testing.T) {

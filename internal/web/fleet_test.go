@@ -256,11 +256,9 @@ func TestFilter_SearchFindsEventsAndPeersBySubscription(t *testing.T) {
 }
 
 func TestFailAnswersHtmxWithAPage(t *testing.T) {
-	for path, kind := range map[string]string{
-		"/peers/nobody": "text/html", "/actions/drain": "text/html", "/?part=peers": "problem+json",
-	} {
+	for _, path := range []string{"/peers/nobody", "/actions/drain"} {
 		w := get(t, site1(t, rollout()), path, "Accept", "*/*", "HX-Request", "true")
-		assert.Contains(t, w.Header().Get("Content-Type"), kind, path)
+		assert.Contains(t, w.Header().Get("Content-Type"), "text/html", path)
 	}
 }
 

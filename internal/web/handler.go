@@ -56,8 +56,6 @@ func (s *site) handler() http.Handler {
 			w.Header().Set("Allow", pick(acts, "GET, HEAD, POST", "GET, HEAD"))
 			s.fail(w, r, http.StatusMethodNotAllowed, "This page can only be read",
 				"The method "+r.Method+" is not known here.")
-		case r.URL.Query().Has("part"): // a browser tab from an older version reloads when it gets this response
-			wire.WriteProblem(w, http.StatusNotFound, "about:blank", "Pages are fetched whole", "Leave out part.")
 		case acts:
 			s.handleAction(w, r, action)
 		default:

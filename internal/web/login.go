@@ -194,7 +194,7 @@ func userOf(r *http.Request) *views.User {
 }
 
 func rightsOf(p auth.Principal) string {
-	if !p.AddsUp {
+	if p.Entries == nil {
 		return string(p.Scope)
 	}
 	return strings.Join(each(p.Entries, func(e auth.Principal) string {

@@ -63,7 +63,7 @@ func (p *screen) mayDo(action string) bool {
 // mayDoTo is like mayDo, for the object that the query parameters name. A user with several roles may see groups that
 // they may not change.
 func (p *screen) mayDoTo(action string, pairs ...string) bool {
-	if may := p.mayDo(action); !may || !p.reader.rights.AddsUp || len(pairs) == 0 {
+	if may := p.mayDo(action); !may || p.reader.rights.Entries == nil || len(pairs) == 0 {
 		return may
 	}
 	groups := p.reader.rights.For(requiredScope(action)).Team()
@@ -94,7 +94,7 @@ func (p *screen) mayDoTo(action string, pairs ...string) bool {
 
 // actingAs narrows a request to the groups in which its caller may do an action.
 func actingAs(r *http.Request, action string) *http.Request {
-	if p := auth.From(r.Context()); p.AddsUp {
+	if p := auth.From(r.Context()); p.Entries != nil {
 		return r.WithContext(auth.With(r.Context(), p.For(requiredScope(action))))
 	}
 	return r
@@ -102,12 +102,10 @@ func actingAs(r *http.Request, action string) *http.Request {
 
 // forbidGroup responds with 403 to a request for a group that the token does not cover. The page echoes nothing from
 // the URL.
-func (s *site) forbidGroup(w http.ResponseWriter, r *http.Request, group string, need auth.Scope) {
-	reader := s.viewerOf(r)
-	hint := pick(reader.rights.WouldGain(group, need), auth.AddUpHint, "")
+func (s *site) forbidGroup(w http.ResponseWriter, r *http.Request) {
 	s.refuse(auth.RefusedBinding)
 	s.fail(w, r, http.StatusForbidden, "Your token does not allow this",
-		"It is bound to the groups "+reader.groups.String()+"."+hint)
+		"It is bound to the groups "+s.viewerOf(r).groups.String()+".")
 }
 
 // firstGroup returns the group to show if the URL names none and the token is limited to some groups.

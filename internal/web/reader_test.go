@@ -24,7 +24,6 @@ type twoTeams struct {
 func (l *twoTeams) Authenticate(*http.Request) (auth.Principal, error) {
 	p := auth.Principal{Scope: auth.Operator, Groups: []string{l.group}}
 	p.Entries = []auth.Principal{p, {Scope: auth.Viewer}}
-	p.AddsUp = true
 	return p, nil
 }
 

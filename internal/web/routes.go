@@ -9,7 +9,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/coordsvc/coordsvc/internal/auth"
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
 
@@ -112,7 +111,7 @@ func (s *site) show(w http.ResponseWriter, r *http.Request, page route, id strin
 	reader := s.viewerOf(r)
 	if reader.refusesPage(page, r.URL.Query().Get(paramGroup)) ||
 		page.path == "/groups/" && reader.refusesPage(page, id) {
-		s.forbidGroup(w, r, pick(page.path == "/groups/", id, r.URL.Query().Get(paramGroup)), auth.Viewer)
+		s.forbidGroup(w, r)
 		return
 	}
 	v, err := parseView(page.path+url.PathEscape(id), r.URL.Query())

@@ -245,8 +245,6 @@ func TestPagerDuty_AGroupThatGoesDownPagesAgain(t *testing.T) {
 			assert.Equal(t, step.want, strings.Join(c.actions, " "))
 			c.actions = nil
 			c.mu.Unlock()
-			listed := c.c.View().Features.IsInUse("a second PagerDuty incident for a group that is down")
-			assert.Equal(t, step.want == "trigger/down", listed)
 		}
 	})
 }

@@ -10,6 +10,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/model/plaintext"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -57,7 +58,7 @@ func fillTemplate(w *state.Webhook, m *message) []any {
 
 func placeholderName(found string) string { return strings.Trim(found, "{} ") }
 
-func cleanTemplate(text string) string { return strings.TrimSpace(strings.TrimPrefix(text, "\ufeff")) }
+func cleanTemplate(text string) string { return strings.TrimSpace(plaintext.Decode(text)) }
 
 func checkTemplate(w *state.Webhook, f *fieldErrors) {
 	const pointer = "/template"

@@ -22,7 +22,7 @@ describe() {
 		while read -r file; do inputs+=("$file"); done < <(find internal/tools/consul -type f | sort)
 		;;
 	etcd) recipe=(go_tool etcd go.etcd.io/etcd/server/v3) inputs=(internal/tools/etcd/go.{mod,sum}) ;;
-	released/*) recipe=(release "$1") inputs=("testdata/$1/source.tar.gz") ;;
+	baseline) inputs=(testdata/released/*/source.tar.gz) && recipe=(baseline "${inputs[0]}") ;;
 	python) from=PyPI recipe=(venv "$requirements-dev.txt") inputs=("$requirements-dev.txt") ;;
 	mkdocs) from=PyPI inputs=(internal/tools/site/requirements.txt) && recipe=(venv "${inputs[0]}") ;;
 	psycopg) from=PyPI inputs=(test/load/testdata/steps/requirements.txt) && recipe=(venv "${inputs[0]}") ;;
@@ -83,10 +83,10 @@ consul() {
 	rm -rf "$source"
 }
 
-# release shares its libraries with the service.
-release() {
+# baseline ARCHIVE builds the newest release, which shares its libraries with the service.
+baseline() {
 	mkdir "$out"
-	tar -xzf "testdata/$1/source.tar.gz" -C "$out"
+	tar -xzf "$1" -C "$out"
 	go -C "$out" build -buildvcs=false -gcflags="./...=$unoptimised" -ldflags=-s -o coordsvc ./cmd/coordsvc
 }
 

@@ -3,17 +3,14 @@
 package e2e
 
 import (
-	"fmt"
 	"net/http"
 	"net/http/httptest"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
-	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/test/loopback"
 	"github.com/coordsvc/coordsvc/test/program"
@@ -68,17 +65,11 @@ func TestTheAgentNamesTheProxyOfItsEnvironmentInAnError(t *testing.T) {
 	assert.Contains(t, string(printed), "http://coordsvc.invalid through the proxy "+proxy.Listener.Addr().String())
 }
 
-func TestAJobMayLeaveAProcessBehind(t *testing.T) {
+func TestAJobLeavesNoProcessBehind(t *testing.T) {
 	t.Parallel()
-	s, dir := serve(t, t.TempDir()), t.TempDir()
-	const upload = `cd %s; (until [ -e go ]; do [ -d "$PWD" ] || exit; sleep 0.05; done; touch done) >/dev/null 2>&1 &`
-	w := wrap(t, s.url, "a", fmt.Sprintf(upload, dir), "--elect", "nightly", "--once")
-	code, _ := w.awaitExit()
+	s := serve(t, t.TempDir())
+	w := wrap(t, s.url, "a", "sleep 3600 &", "--elect", "nightly", "--once")
+	code, _ := w.awaitExit() // the agent ends only after the job's last process
 	assert.Zero(t, code)
-	assert.Contains(t, w.stderr(), "outside the election's lease")
-	require.NoError(t, os.WriteFile(filepath.Join(dir, "go"), nil, 0o600))
-	eventually(t, "the upload completes", func() bool {
-		_, err := os.Stat(filepath.Join(dir, "done"))
-		return err == nil
-	})
+	assert.Contains(t, w.stderr(), "left processes behind; stopping them")
 }

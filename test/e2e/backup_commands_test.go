@@ -61,28 +61,19 @@ func TestARestoreNamesSourceAndTargetAndWorksWithoutALostKey(t *testing.T) {
 	restored.get("/v1/audit")
 }
 
-func TestStoreCheckListsWhatAnOlderReleaseLacks(t *testing.T) {
+func TestStoreCheckReadsARunningOrAStoppedStore(t *testing.T) {
 	t.Parallel()
 	dir, key := t.TempDir(), writeKeys(t, filepath.Join(t.TempDir(), "key"), newKey())
 	s := serve(t, dir, "--secret-key-file", key)
-	assert.Contains(t, s.prints("store", "check", "--for", "3A8643E3"), "3a8643e can run this store")
 	s.prints("workload", "add", "g", "t-{1..7}")
-	s.beat("w", object{"group": "g", "incarnation": "1", "can_serve": []string{"t-{..}"}})
-	s.call(http.StatusOK, http.MethodPut, "/v1/peers/w/cordon?group=g", object{})
-	hook := s.post(http.StatusCreated, "/v1/webhooks", object{"url": "http://127.0.0.1:1/", "format": "slack"})
-	lists := func(webhooks string, source ...string) {
-		got := operate(t, "", append([]string{"store", "check", "--for", "e4b7771"}, source...)...)
-		assert.Equal(t, 1, got.code)
-		for _, line := range []string{
-			"lacks members: g/t-1, g/t-2, g/t-3, g/t-4, g/t-5 and 2 more\n", "lacks workers with an open range: g\n",
-			"lacks cordons: g/w\n", "lacks encryption\n", "lacks webhooks for Slack, Teams or PagerDuty" + webhooks,
-		} {
-			assert.Contains(t, got.out, line)
-		}
-		assert.Contains(t, got.err, "remove 5 of these")
-	}
-	lists("\n", "--server", s.url)
+	s.post(http.StatusCreated, "/v1/webhooks", object{"url": "http://127.0.0.1:1/", "format": "slack"})
+	const fits = "19255823 can run this store."
+	assert.Equal(t, fits, s.prints("store", "check", "--for", "1925582"))
 	s.terminate()
-	lists(": "+hook["id"].(string), "--data-dir", dir, "--secret-key-file", key)
-	assert.Equal(t, 2, operate(t, "", "store", "check", "--for", "1234567").code)
+	got := operate(t, "", "store", "check", "--for", "19255823", "--data-dir", dir, "--secret-key-file", key)
+	assert.Equal(t, fits+"\n", got.out, got.err)
+
+	got = operate(t, "", "store", "check", "--for", "219b78f")
+	assert.Equal(t, 2, got.code)
+	assert.Contains(t, got.err, "can be rolled back only to 19255823")
 }

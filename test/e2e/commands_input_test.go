@@ -24,7 +24,7 @@ func TestCommandsWarnOfWhatIsLikelyMistyped(t *testing.T) {
 	s := serve(t, t.TempDir())
 	s.beat("w", object{"group": "shop", "incarnation": "1", "can_serve": []string{"tenant-{..}"}})
 	for _, c := range [][2]string{
-		{"peers --group shopp", "did you mean shop?"},
+		{"workers --group shopp", "did you mean shop?"},
 		{"status --group shopp", "did you mean shop?"},
 		{"events --group shopp", "did you mean shop?"},
 		{"events --type run.faild", "did you mean run.failed?"},
@@ -46,10 +46,10 @@ func TestCommandsReadAListUnlessThatNameExists(t *testing.T) {
 	for _, group := range []string{"a", "b", "c", "x,y"} {
 		s.beat("in-"+group, object{"group": group})
 	}
-	assert.Regexp(t, `NOTE a in-a [^,]* b in-b [^c]*$`, s.prints("peers", "--group", "a,b"))
+	assert.Regexp(t, `NOTE a in-a [^,]* b in-b [^c]*$`, s.prints("workers", "--group", "a,b"))
 	assert.Regexp(t, `REASON a 1 [^1]* b 1 [^1]*$`, s.prints("status", "--group", "a", "--group", "b"))
 	assert.Regexp(t, `^\S+ peer.joined group=a \S+ \S+ peer.joined group=b \S+$`, s.prints("events", "--group", "a,b"))
-	assert.Contains(t, s.prints("peers", "--group", "x,y"), "in-x,y")
+	assert.Contains(t, s.prints("workers", "--group", "x,y"), "in-x,y")
 
 	s.prints("workload", "apply", "--group", "g", savedAs(t, "subscriptions:\n  - stock, mail\n  - 'one,name'"))
 	assert.Equal(t, []any{"stock", "mail", "one,name"}, s.get("/v1/workloads/g")["subscriptions"])

@@ -105,7 +105,7 @@ func TestMoveAndCordonWaitForTheirEffect(t *testing.T) {
 
 	wrap(t, s.url, "b", forEver, "--each", "s")
 	assert.Equal(t, "a is cordoned a has no subscriptions", s.prints("cordon", "a", "--wait"))
-	assert.Regexp(t, `a healthy .* cordoned`, s.prints("peers"))
+	assert.Regexp(t, `a healthy .* cordoned`, s.prints("workers"))
 	assert.Contains(t, operate(t, s.url, "workload", "move", "default", "s", "--to", "a").err, `"a" is cordoned`)
 	assert.Equal(t, "a is not cordoned", s.prints("uncordon", "a"))
 	assert.Regexp(t, `s served a - \S+ pinned to a`, s.prints("workload", "move", "default", "s", "--wait"))

@@ -23,7 +23,6 @@ func TestCompatAGeneratedGoClientSurvivesTheUpgrade(t *testing.T) {
 	require.NoError(t, err)
 	options := regexp.MustCompile(`(?s)generate -g go .*?-p (\S+)`).FindSubmatch(manual)
 	require.NotNil(t, options)
-	releases := program.Releases()
 	dir := t.TempDir()
 	run := func(name string, args ...string) string {
 		cmd := exec.CommandContext(t.Context(), name, args...)
@@ -34,7 +33,7 @@ func TestCompatAGeneratedGoClientSurvivesTheUpgrade(t *testing.T) {
 	}
 	jar := filepath.Join(program.Built(t, "generators/python"), "openapi_generator_cli", "openapi-generator.jar")
 	run("java", "-XX:TieredStopAtLevel=1", "-jar", jar, "generate", "-g", "go", "-p", string(options[1]),
-		"-i", releases[len(releases)-1].Source(t, "openapi.yaml"), "--global-property=apiTests=false")
+		"-i", program.BaselineSource(t, "openapi.yaml"), "--global-property=apiTests=false")
 	require.NoError(t, os.CopyFS(filepath.Join(dir, "main"), os.DirFS("testdata/generated")))
 	run("go", "build", "-mod=mod", "-o", "client", "./main")
 

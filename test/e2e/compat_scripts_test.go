@@ -19,6 +19,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/coordsvc/coordsvc/test/breaks"
 	"github.com/coordsvc/coordsvc/test/program"
 )
 
@@ -103,7 +104,11 @@ func (term terminal) run(l scriptLine) (results []string) {
 	cmd := term.bash(ctx, l.command)
 	cmd.Stderr = t.Output()
 	out, _ := cmd.Output() // the code is a result
-	return append([]string{fmt.Sprint("exit ", cmd.ProcessState.ExitCode())}, resultsIn(t, l.kind, string(out))...)
+	exit := fmt.Sprint("exit ", cmd.ProcessState.ExitCode())
+	if len(l.results) > 0 && l.results[0] != exit {
+		return []string{exit} // the output is of another kind then
+	}
+	return append([]string{exit}, resultsIn(t, l.kind, string(out))...)
 }
 
 var (
@@ -159,8 +164,9 @@ func lost(recorded, current []string) []string {
 	})
 }
 
-func recordScripts(t *testing.T, build, file string) {
+func recordScripts(t *testing.T) {
 	t.Helper()
+	build, file := program.BaselineCoordsvc(t), program.Baseline.Recorded(t, "scripts.txt")
 	var text []string
 	for _, s := range readScripts(t, "testdata/scripts.txt") {
 		term := newTerminal(t, build)
@@ -175,26 +181,25 @@ func recordScripts(t *testing.T, build, file string) {
 
 func TestCompatScriptsReadTheSame(t *testing.T) {
 	t.Parallel()
-	program.EachSince(t, program.Fourth, func(t *testing.T, release program.Release) {
-		file := release.Recorded(t, "scripts.txt")
-		if *recordRelease {
-			recordScripts(t, release.Coordsvc(t), file)
-			return
-		}
-		for _, s := range readScripts(t, file) {
-			t.Run(s.title, func(t *testing.T) {
-				t.Parallel()
-				term := newTerminal(t, binary)
-				for _, l := range s.lines {
-					got := term.run(l)
-					if gone := lost(l.results, got); len(gone) > 0 {
-						t.Errorf("%s\n%s gave: %s\nthis tree gives: %s\nsee docs/compatibility.md", l.command, release,
-							strings.Join(gone, "; "), strings.Join(lost(got, l.results), "; "))
-					}
+	if *recordRelease {
+		recordScripts(t)
+	}
+	for _, s := range readScripts(t, program.Baseline.Recorded(t, "scripts.txt")) {
+		t.Run(s.title, func(t *testing.T) {
+			t.Parallel()
+			term := newTerminal(t, binary)
+			var found []string
+			for _, l := range s.lines {
+				got := term.run(l)
+				if gone := lost(l.results, got); len(gone) > 0 {
+					found = append(found, l.command)
+					t.Logf("%s\nthe release gave: %s\nthis tree gives: %s", l.command,
+						strings.Join(gone, "; "), strings.Join(lost(got, l.results), "; "))
 				}
-			})
-		}
-	})
+			}
+			breaks.Check(t, found)
+		})
+	}
 }
 
 func TestCompatScriptsAcceptOnlyAdditions(t *testing.T) {

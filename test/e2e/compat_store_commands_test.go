@@ -16,7 +16,7 @@ import (
 	"github.com/coordsvc/coordsvc/test/program"
 )
 
-func TestAWrongKeyStopsTheStartAndARollbackNeedsNone(t *testing.T) {
+func TestAWrongKeyStopsTheStartUntilTheStoreIsDecrypted(t *testing.T) {
 	t.Parallel()
 	dir, keys, key := t.TempDir(), filepath.Join(t.TempDir(), "keys"), newKey()
 	withKeys := func(lines ...string) []string { return []string{"--secret-key-file", writeKeys(t, keys, lines...)} }
@@ -42,17 +42,13 @@ func TestAWrongKeyStopsTheStartAndARollbackNeedsNone(t *testing.T) {
 		"--to-cluster", fmt.Sprint("wrong-key-", time.Now().UnixNano()),
 	}, withKeys(newKey()))...)
 	assert.Contains(t, copied.err, "--secret-key-file must have that key, but has")
-	released := program.Second.Coordsvc(t)
-	_, err := tryServeWith(t, released, nil, dir)
-	require.ErrorContains(t, err, "read the record")
 	restored := operate(t, "", slices.Concat(restore, withKeys(key))...)
 	require.Zero(t, restored.code, restored.err)
 
 	s = serve(t, dir, withKeys("none", key)...)
 	s.awaitLogged(resealed, 1)
 	s.terminate()
-	s, err = tryServeWith(t, released, nil, dir)
-	require.NoError(t, err)
+	s = serve(t, dir)
 	s.beat("w", nil)
 	eventually(t, "a signed delivery arrives", func() bool { return len(hooks.deliveries("peer.joined")) > 0 })
 	s.terminate()
@@ -62,7 +58,7 @@ func TestAWrongKeyStopsTheStartAndARollbackNeedsNone(t *testing.T) {
 func TestStoreCopyMovesAReleasedStoreThroughAllThree(t *testing.T) {
 	t.Parallel()
 	dir, cluster := t.TempDir(), fmt.Sprintf("copy-%d", time.Now().UnixNano())
-	archive := program.Second.Recorded(t, "file-store.tar.gz")
+	archive := program.Format2.Recorded(t, "file-store.tar.gz")
 	unpack := exec.CommandContext(t.Context(), "tar", "-xzf", archive, "-C", dir)
 	require.NoError(t, unpack.Run())
 	where := map[string][]string{
@@ -92,7 +88,7 @@ func TestStoreCopyMovesAReleasedStoreThroughAllThree(t *testing.T) {
 	s, from := start("embedded"), "embedded"
 	refused("in use", 1, from, "postgres")
 	for i, to := range []string{"postgres", "consul", "embedded"} {
-		token, before, epoch := s.token(identity(i)), contents(s, program.Second), epochOf(s)
+		token, before, epoch := s.token(identity(i)), contents(s, program.Format2), epochOf(s)
 		var more []string
 		if to == "consul" {
 			refused("stop all replicas", 1, from, to)
@@ -107,7 +103,7 @@ func TestStoreCopyMovesAReleasedStoreThroughAllThree(t *testing.T) {
 		out, code := copyStore(from, to, more...)
 		require.Zero(t, code, out)
 		s, from = start(to), to
-		assert.Equal(t, before, contents(s, program.Second), to)
+		assert.Equal(t, before, contents(s, program.Format2), to)
 		assert.Greater(t, epochOf(s), max(epoch, token))
 		s.awaitLogged(`"action":"store.copy"`, 1)
 		copies := s.get("/v1/audit?action=store.copy")

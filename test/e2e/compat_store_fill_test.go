@@ -123,14 +123,17 @@ func continueHistory(s *service, writer program.Release) {
 	assert.Equal(s.t, object{"url": "https://ü.example", "n": 1.0}, member["config"])
 	assert.Subset(s.t, asList(member["runs"])[0], object{"instance_id": "poller", "version": "7"})
 	webhooks := 2
-	if writer.AtLeast(program.Fourth) {
+	if writer.AtLeast(program.Format4) {
 		webhooks++ // a team's
 	}
-	if writer.AtLeast(program.Fifth) {
+	if writer.AtLeast(program.Format5) {
 		webhooks += 2 // those of the watched group
 	}
-	if writer.AtLeast(program.Sixth) {
+	if writer.AtLeast(program.Format6) {
 		webhooks += 2 // the template and the dead man's switch
+	}
+	if writer.AtLeast(program.Format7) {
+		webhooks++ // the lost group's
 	}
 	assert.EqualValues(s.t, webhooks, s.get("/v1/audit?action=webhook.create")["total"])
 	receiver := newReceiver(s.t)
@@ -156,26 +159,29 @@ func contents(s *service, writer program.Release) map[string][]object {
 		"events?type=peer.draining": "id timestamp data",
 	}
 	all := map[string][]object{}
-	if writer != program.Oldest {
+	if writer.AtLeast(program.Format2) {
 		lists["workloads/shop/subscriptions"] = "subscription condition phase since owner fencing_token pause"
 		all["workload"] = []object{only(s, s.get("/v1/workloads/shop"),
 			"subscriptions alert_after_seconds start_within_seconds return_within_seconds place when_cut_off updated_at")}
 	}
-	if writer.AtLeast(program.Third) {
+	if writer.AtLeast(program.Format3) {
 		lists["workloads/tenants/members"] = "subscription"
 		lists["audit"] = "id at via action group changes"
 		all["member"] = []object{only(s, s.get(tenants+"/subscriptions/t-1"), "config runs pause")}
 	}
-	if writer.AtLeast(program.Fourth) {
+	if writer.AtLeast(program.Format4) {
 		lists["webhooks"] += " groups"
 		lists["workloads/feeds/checkpoints"] = "subscription value stepped_at saved_at saved_by"
 		all["rollout"] = []object{currentRollout(s)}
 	}
-	if writer.AtLeast(program.Fifth) {
+	if writer.AtLeast(program.Format5) {
 		all["step"] = []object{stepRecord(s)}
 	}
-	if writer.AtLeast(program.Sixth) {
+	if writer.AtLeast(program.Format6) {
 		all["watched"] = watchedContents(s)
+	}
+	if writer.AtLeast(program.Format7) {
+		all["teams"] = teamContents(s)
 	}
 	for list, fields := range lists {
 		for _, item := range items(s.t, s.get("/v1/"+list)) {

@@ -10,8 +10,6 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
-
-	"github.com/coordsvc/coordsvc/test/program"
 )
 
 // This file writes and checks the records of store format 4.
@@ -74,11 +72,9 @@ func currentRollout(s *service) object {
 }
 
 // continueSteps checks the recorded values, and that the next owner gets the checkpoint and its schedule.
-func continueSteps(s *service, writer program.Release) {
+func continueSteps(s *service) {
 	assert.Subset(s.t, currentRollout(s), object{"version": "3", "from": []any{"1"}, "ended_at": nil})
 	assert.EqualValues(s.t, 7, s.get(tenants + "/checkpoints/t-1")["value"])
-	assert.Contains(s.t, operate(s.t, s.url, "store", "check", "--for", "3a8643e").out, "lacks teams' webhooks")
-	assert.Equal(s.t, string(writer)+" can run this store.", s.prints("store", "check", "--for", string(writer)))
 
 	stored := s.get(feeds + "/checkpoints/f")
 	steppedAt := moment(s.t, stored["stepped_at"])

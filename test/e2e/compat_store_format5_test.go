@@ -5,12 +5,8 @@ package e2e
 import (
 	"fmt"
 	"net/http"
-	"testing"
 
-	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
-
-	"github.com/coordsvc/coordsvc/test/program"
 )
 
 // This file writes and checks the records of store format 5, and a watched group with its webhooks.
@@ -148,24 +144,4 @@ func fillFormerValues(s *service) {
 	s.post(200, accounts+"/subscriptions/a-2/pause", object{"reason": "unpaid"})
 	s.call(200, http.MethodPatch, accounts+"/subscriptions", object{"remove": []string{"a-2"}})
 	require.Len(s.t, items(s.t, s.get(accounts+"/former-checkpoints")), 2)
-}
-
-// Former values expire after 30 days, so the release writes them anew for this test.
-// TestCompatRecordsLoadWithEveryField compares the recorded ones.
-func TestCompatFormerValuesOfAReleaseCanBeBroughtBack(t *testing.T) {
-	t.Parallel()
-	program.EachSince(t, program.Fifth, func(t *testing.T, release program.Release) {
-		store := embeddedCopy(t, release)
-		s := store.serve(t, release.Coordsvc(t))
-		fillFormerValues(s)
-		s.terminate()
-
-		s = store.serve(t, binary)
-		undone := s.post(200, accounts+"/former-checkpoints/undo", object{"pattern": "a-1"})
-		assert.Equal(t, []any{"a-1"}, undone["changed"])
-		assert.Equal(t, object{"page": 5000.0}, s.get(accounts + "/checkpoints/a-1")["value"])
-		s.call(200, http.MethodPatch, accounts+"/subscriptions", object{"put": []object{{"subscription": "a-2"}}})
-		assert.Equal(t, "ü", s.get(accounts + "/checkpoints/a-2")["value"])
-		assert.Subset(t, s.get(accounts + "/subscriptions/a-2")["pause"], object{"reason": "unpaid"})
-	})
 }

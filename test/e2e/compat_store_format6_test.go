@@ -5,12 +5,9 @@ package e2e
 import (
 	"net/http"
 	"strconv"
-	"testing"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
-
-	"github.com/coordsvc/coordsvc/test/program"
 )
 
 // This file writes and checks the records of store format 6.
@@ -104,21 +101,4 @@ func continueWatchedHistory(s *service) {
 	assert.Subset(s.t, recorded[2], object{"instance_id": "biller-3", "version": "3"})
 	assert.Equal(s.t, object{"template": chatTemplate, "remind_every_seconds": 14400.0}, recorded[3])
 	assert.Contains(s.t, s.prints("alarms"), "looping")
-	assert.Contains(s.t, operate(s.t, s.url, "store", "check", "--for", "523d3a9").out, "lacks a dead man's switch")
-}
-
-// Earlier values expire like former values, so the release writes them anew for this test.
-func TestCompatEarlierValuesOfAReleaseCanBeBroughtBack(t *testing.T) {
-	t.Parallel()
-	program.EachSince(t, program.Sixth, func(t *testing.T, release program.Release) {
-		store := embeddedCopy(t, release)
-		s := store.serve(t, release.Coordsvc(t))
-		fillFormerValues(s)
-		fillEarlierValues(s)
-		s.terminate()
-
-		s = store.serve(t, binary)
-		s.post(200, accounts+"/former-checkpoints/undo", object{"pattern": "a-1", "earlier": true})
-		assert.Equal(t, object{"page": 5000.0}, s.get(accounts + "/checkpoints/a-1")["value"])
-	})
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/coordsvc/coordsvc/test/breaks"
 	"github.com/coordsvc/coordsvc/test/engine"
 	"github.com/coordsvc/coordsvc/test/program"
 )
@@ -31,49 +32,30 @@ func balanced(replicas []*service, first int, path string, body object) (status 
 	return status, answer
 }
 
-func TestCompatRollingUpgradeUnderLoad(t *testing.T) {
+func TestCompatRollingUpgradeAndRollbackUnderLoad(t *testing.T) {
 	t.Parallel()
-	for _, c := range []struct {
-		release program.Release
-		store   string
-	}{
-		{program.Oldest, "Consul"},
-		{program.Second, "Consul"},
-		{program.Second, "PostgreSQL"},
-		{program.Third, "Consul"},
-		{program.Third, "PostgreSQL"},
-		{program.Third, "Kubernetes"},
-		{program.Fourth, "Consul"},
-		{program.Fourth, "PostgreSQL"},
-		{program.Fourth, "Kubernetes"},
-		{program.Fifth, "Consul"},
-		{program.Fifth, "PostgreSQL"},
-		{program.Fifth, "Kubernetes"},
-		{program.Sixth, "Consul"},
-		{program.Sixth, "PostgreSQL"},
-		{program.Sixth, "Kubernetes"},
-	} {
-		t.Run(string(c.release)+" on "+c.store, func(t *testing.T) {
+	for _, store := range []string{"Consul", "PostgreSQL", "Kubernetes"} {
+		t.Run(store, func(t *testing.T) {
 			t.Parallel()
-			if c.store == "Kubernetes" {
+			if store == "Kubernetes" {
 				k := engine.SharedKubernetes(t)
 				_, flags := onKubernetes(t, k)
-				checkRollingUpgrade(t, c.release, k.URL(), flags...)
+				checkRollingUpgrade(t, k.URL(), flags...)
 				return
 			}
-			checkRollingUpgrade(t, c.release, stores[c.store](t))
+			checkRollingUpgrade(t, stores[store](t))
 		})
 	}
 }
 
-func checkRollingUpgrade(t *testing.T, release program.Release, store string, flags ...string) {
+func checkRollingUpgrade(t *testing.T, store string, flags ...string) {
 	t.Helper()
 	const workers, writers = 200, 4
 	c := newCluster(t, store, append(flags, "--heartbeat-timeout", "1m", "--leader-wait", "1m")...)
-	c.program = release.Coordsvc(t)
+	c.program = program.BaselineCoordsvc(t)
 	addresses := []*service{c.start(0), c.start(1), c.start(2)} // they stay the same
 	c.replicas = append(c.replicas, addresses...)
-	first := c.leader()
+	c.leader()
 	fleet := &fleet{t: t, cluster: c, leaving: map[int]bool{}}
 	defer fleet.run(workers)()
 
@@ -105,15 +87,23 @@ func checkRollingUpgrade(t *testing.T, release program.Release, store string, fl
 		until := claims.Load() + 40
 		eventually(t, "the writers make progress", func() bool { return claims.Load() >= until })
 	}
-	c.program = binary
-	// The leader goes second, so that either version may succeed it.
-	for n, i := range []int{(first + 1) % 3, first, (first + 2) % 3} {
+	left := 0
+	rollOut := func(build string) {
+		c.program = build
+		first := c.leader()
+		// The leader goes second, so that either version may succeed it.
+		for _, i := range []int{(first + 1) % 3, first, (first + 2) % 3} {
+			work()
+			fleet.leave(left)
+			left++
+			c.replicas[i].terminate()
+			fleet.replace(i, c.start(i, "--listen", strings.TrimPrefix(addresses[i].url, "http://")))
+		}
 		work()
-		fleet.leave(n)
-		c.replicas[i].terminate()
-		fleet.replace(i, c.start(i, "--listen", strings.TrimPrefix(addresses[i].url, "http://")))
 	}
-	work()
+	rollOut(binary)
+	requireRollbackAllowed(c.replicas[c.leader()])
+	rollOut(program.BaselineCoordsvc(t))
 	stop()
 	writing.Wait()
 
@@ -122,9 +112,25 @@ func checkRollingUpgrade(t *testing.T, release program.Release, store string, fl
 		claim := s.get(fmt.Sprint("/v1/claims/", id))
 		assert.Equal(t, []any{token, "active"}, []any{claim["fencing_token"], claim["state"]})
 	}
-	assert.EqualValues(t, workers-3+writers, s.get("/v1/peers?status=healthy&limit=1")["total"])
+	assert.EqualValues(t, workers-left+writers, s.get("/v1/peers?status=healthy&limit=1")["total"])
 	assert.Empty(t, s.events("peer.stale", "group.mass_staleness"))
-	assert.Len(t, s.events("orphan.detected"), 3)
+	assert.Len(t, s.events("orphan.detected"), left)
+}
+
+func requireRollbackAllowed(s *service) {
+	require.Equal(s.t, string(program.Baseline)+" can run this store.",
+		s.prints("store", "check", "--for", string(program.Baseline)))
+}
+
+// The store has a record of each kind, and this build has changed them since.
+func TestCompatRollbackKeepsTheStoredData(t *testing.T) {
+	t.Parallel()
+	store := embeddedKind.recorded(t, program.Baseline)
+	s := store.serve(t, binary)
+	continueAll(s, program.Baseline)
+	requireRollbackAllowed(s)
+	s = reopen(s, store, program.BaselineCoordsvc(t), program.Baseline)
+	reopen(s, store, binary, program.Baseline)
 }
 
 // The same requests lead to the same series: names, labels and buckets.
@@ -142,9 +148,7 @@ func TestCompatMetricSeries(t *testing.T) {
 		return name.FindAllString(s.text("/metrics"), -1)
 	}
 	current := series(t, binary)
-	program.EachBaseline(t, func(t *testing.T, release program.Release) {
-		released := series(t, release.Coordsvc(t))
-		require.Greater(t, len(released), 50)
-		assert.Subset(t, current, released)
-	})
+	released := series(t, program.BaselineCoordsvc(t))
+	require.Greater(t, len(released), 50)
+	breaks.Check(t, breaks.Lost(released, current))
 }

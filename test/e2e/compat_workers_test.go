@@ -21,44 +21,44 @@ import (
 	"github.com/coordsvc/coordsvc/test/program"
 )
 
-// releasedWorkers return the command of a worker in testdata/released, on each package of a release. The worker
+// releasedWorkers return the command of a worker in testdata/released, on each package of the baseline. The worker
 // takes "serve" or "elect". It prints "begin", a name and its token, and later "stop" and the name.
-var releasedWorkers = map[string]func(*testing.T, program.Release) []string{
-	"Go": func(t *testing.T, release program.Release) []string {
+var releasedWorkers = map[string]func(*testing.T) []string{
+	"Go": func(t *testing.T) []string {
 		t.Helper()
 		source, err := filepath.Abs("testdata/released/worker.go")
 		require.NoError(t, err)
 		worker := filepath.Join(t.TempDir(), "worker")
 		build := exec.CommandContext(t.Context(), "go", "build", "-ldflags", "-s -w", "-o", worker, source)
-		build.Dir = release.Source(t, ".")
+		build.Dir = program.BaselineSource(t, ".")
 		out, err := build.CombinedOutput()
 		require.NoError(t, err, "%s", out)
 		return []string{worker}
 	},
-	"Python": func(t *testing.T, release program.Release) []string {
+	"Python": func(t *testing.T) []string {
 		t.Helper()
-		source := release.Source(t, "clients/python/src")
+		source := program.BaselineSource(t, "clients/python/src")
 		return []string{"PYTHONPATH=" + source, program.ToolsPython(t), "testdata/released/worker.py"}
 	},
-	"TypeScript": func(t *testing.T, release program.Release) []string {
+	"TypeScript": func(t *testing.T) []string {
 		t.Helper()
-		built := program.TypeScriptPackage(t, release.Source(t, "clients/typescript"))
+		built := program.TypeScriptPackage(t, program.BaselineSource(t, "clients/typescript"))
 		return []string{"PACKAGE=" + built, "node", "testdata/released/worker.mjs"}
 	},
-	"Java": func(t *testing.T, release program.Release) []string {
+	"Java": func(t *testing.T) []string {
 		t.Helper()
 		program.Need(t, "javac")
 		javac := exec.CommandContext(t.Context(), "sh", "-c", program.Javac+`"$0"`,
 			program.Path(t, "test/e2e/testdata/released/Released.java"))
 		javac.Dir = t.TempDir()
-		javac.Env = append(os.Environ(), "ROOT="+release.Source(t, "."))
+		javac.Env = append(os.Environ(), "ROOT="+program.BaselineSource(t, "."))
 		out, err := javac.CombinedOutput()
 		require.NoError(t, err, "%s", out)
 		return program.Java("-cp", javac.Dir, "Released")
 	},
-	"agent": func(t *testing.T, release program.Release) []string {
+	"agent": func(t *testing.T) []string {
 		t.Helper()
-		return []string{"AGENT=" + release.Coordsvc(t), "sh", "testdata/released/agent.sh"}
+		return []string{"AGENT=" + program.BaselineCoordsvc(t), "sh", "testdata/released/agent.sh"}
 	},
 }
 
@@ -134,23 +134,18 @@ func (f *releasedFleet) awaitTokensAbove(floor int64) (largest int64) {
 
 func TestCompatReleasedWorkersRunThroughAnUpgradeAndHandOver(t *testing.T) {
 	t.Parallel()
-	program.EachBaseline(t, func(t *testing.T, release program.Release) {
-		for name, worker := range releasedWorkers {
-			if name == "Java" && release == program.Second { // it had no such package
-				continue
-			}
-			t.Run(name, func(t *testing.T) {
-				t.Parallel()
-				checkReleasedWorker(t, release, worker(t, release))
-			})
-		}
-	})
+	for name, worker := range releasedWorkers {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			checkReleasedWorker(t, worker(t))
+		})
+	}
 }
 
-func checkReleasedWorker(t *testing.T, release program.Release, command []string) {
+func checkReleasedWorker(t *testing.T, command []string) {
 	t.Helper()
 	dir := t.TempDir()
-	s, err := tryServeWith(t, release.Coordsvc(t), nil, dir, "--heartbeat-timeout", "20s")
+	s, err := tryServeWith(t, program.BaselineCoordsvc(t), nil, dir, "--heartbeat-timeout", "20s")
 	require.NoError(t, err)
 	f := newReleasedFleet(t, s.url, command)
 	endFirst := f.start()

@@ -33,8 +33,6 @@ func TestAnOperatorReplaysFromACheckpointThatOutlastsARestore(t *testing.T) {
 	s.call(http.StatusUnprocessableEntity, http.MethodPut, "/v1/workloads/default/checkpoints/s",
 		object{"value": strings.Repeat("x", 1023)})
 
-	assert.Contains(t, s.prints("store", "check", "--for", "3a8643e"), "but your steps will stop")
-
 	backup, dir := filepath.Join(t.TempDir(), "backup"), t.TempDir()
 	s.prints("store", "backup", backup)
 	s.prints("workload", "checkpoint", "default", "s", "--clear")

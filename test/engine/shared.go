@@ -17,6 +17,9 @@ type sharing struct {
 //nolint:gochecknoglobals // one of each for a process is what is meant
 var sharedConsul, sharedPostgres, sharedRabbitMQ, sharedRedis, sharedKafka, sharedKubernetes sharing
 
+//nolint:gochecknoglobals // as above
+var sharedEtcd, sharedZooKeeper sharing
+
 func (s *sharing) get(tb testing.TB, name string) *instance {
 	tb.Helper()
 	s.once.Do(func() { s.engine, s.err = run(name, 1) })
@@ -48,6 +51,13 @@ func SharedRedis(tb testing.TB) *Redis {
 	return &Redis{Store{sharedRedis.get(tb, "redis")}}
 }
 
+// SharedStore returns the process's one etcd, ZooKeeper or Redis. TestMain must use Main.
+func SharedStore(tb testing.TB, name string) Store {
+	tb.Helper()
+	all := map[string]*sharing{"etcd": &sharedEtcd, "zookeeper": &sharedZooKeeper, "redis": &sharedRedis}
+	return Store{all[name].get(tb, name)}
+}
+
 // SharedKafka returns the process's one Kafka. TestMain must use Main.
 func SharedKafka(tb testing.TB) *Kafka {
 	tb.Helper()
@@ -66,7 +76,10 @@ type Main struct{ *testing.M }
 // Run returns the exit code.
 func (m Main) Run() int {
 	code := m.M.Run()
-	all := []*sharing{&sharedConsul, &sharedPostgres, &sharedRabbitMQ, &sharedRedis, &sharedKafka, &sharedKubernetes}
+	all := []*sharing{
+		&sharedConsul, &sharedPostgres, &sharedRabbitMQ, &sharedRedis, &sharedKafka, &sharedKubernetes, &sharedEtcd,
+		&sharedZooKeeper,
+	}
 	for _, s := range all {
 		if s.engine == nil {
 			continue

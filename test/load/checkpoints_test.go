@@ -26,10 +26,9 @@ const (
 // BenchmarkCheckpoints lets tenants step on worker processes and the embedded store. Each step saves a new value.
 func BenchmarkCheckpoints(b *testing.B) {
 	run := func(name, language string, s shape) {
-		onBothBuilds(b, name, func(b *testing.B, v build) {
-			b.Helper()
-			service := spawnProgram(b, v.coordsvc, defaultTimeout, chartsLimit)
-			measureSteps(b, service, stepOn(b, service, s, v.worker(b, language)))
+		b.Run(name, func(b *testing.B) {
+			service := spawn(b, defaultTimeout, chartsLimit)
+			measureSteps(b, service, stepOn(b, service, s, stepWorker(b, language)))
 		})
 	}
 	for _, language := range []string{"Go", "Python", "TypeScript", "Java"} {
@@ -43,7 +42,7 @@ func BenchmarkCheckpoints(b *testing.B) {
 func BenchmarkMostSteps(b *testing.B) {
 	service := spawn(b, defaultTimeout)
 	s := shape{tenants: 99_990, workers: 110, every: 30, size: 100}
-	measureSteps(b, service, stepOn(b, service, s, currentBuild(b).worker(b, "Go")))
+	measureSteps(b, service, stepOn(b, service, s, stepWorker(b, "Go")))
 }
 
 func measureSteps(b *testing.B, service process, f *steppers) {
@@ -84,30 +83,27 @@ func reportStrain(b *testing.B, service process) {
 // BenchmarkRolloutOfSteps replaces the workers of 30,000 stepping tenants, a quarter at a time, without a memory limit.
 func BenchmarkRolloutOfSteps(b *testing.B) {
 	s := shape{tenants: 30_000, workers: 60, every: 30, size: 100}
-	onBothBuilds(b, "Go", func(b *testing.B, v build) {
-		b.Helper()
-		service := spawnProgram(b, v.coordsvc, defaultTimeout)
-		f := stepOn(b, service, s, v.worker(b, "Go"))
-		f.p99(&f.gaps)
-		cpu, began := service.cpuSeconds(b), time.Now()
-		for quarter := range slices.Chunk(f.running, s.workers/4) {
-			for range quarter {
-				f.start("v2")
-			}
-			time.Sleep(2 * time.Second) // as for a readiness probe
-			var stopping sync.WaitGroup
-			for _, old := range quarter {
-				stopping.Go(old.stop)
-			}
-			stopping.Wait()
-			if missing := f.await(time.Minute, func() int { return f.handlers }); missing > 0 {
-				b.ReportMetric(float64(missing), "missing-when-given-up")
-				break
-			}
+	service := spawn(b, defaultTimeout)
+	f := stepOn(b, service, s, stepWorker(b, "Go"))
+	f.p99(&f.gaps)
+	cpu, began := service.cpuSeconds(b), time.Now()
+	for quarter := range slices.Chunk(f.running, s.workers/4) {
+		for range quarter {
+			f.start("v2")
 		}
-		b.ReportMetric(time.Since(began).Seconds(), "s")
-		b.ReportMetric((service.cpuSeconds(b)-cpu)*1000/float64(s.tenants), "cpu-ms/tenant")
-		b.ReportMetric(f.p99(&f.gaps), "s-gap-p99")
-		reportStrain(b, service)
-	})
+		time.Sleep(2 * time.Second) // as for a readiness probe
+		var stopping sync.WaitGroup
+		for _, old := range quarter {
+			stopping.Go(old.stop)
+		}
+		stopping.Wait()
+		if missing := f.await(time.Minute, func() int { return f.handlers }); missing > 0 {
+			b.ReportMetric(float64(missing), "missing-when-given-up")
+			break
+		}
+	}
+	b.ReportMetric(time.Since(began).Seconds(), "s")
+	b.ReportMetric((service.cpuSeconds(b)-cpu)*1000/float64(s.tenants), "cpu-ms/tenant")
+	b.ReportMetric(f.p99(&f.gaps), "s-gap-p99")
+	reportStrain(b, service)
 }

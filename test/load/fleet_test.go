@@ -16,7 +16,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/test/load/crowd"
-	"github.com/coordsvc/coordsvc/test/program"
 )
 
 // fleetNames is how many subscriptions a fleet shares.
@@ -152,33 +151,6 @@ func BenchmarkHeldAtRest(b *testing.B) {
 	b.ReportMetric(median(memoryRatios), "memory-ratio")
 }
 
-// BenchmarkHeldBesideRelease divides the cost of a worker without checkpoints by its cost on the newest release. Both
-// services run at the same time, so that they share the machine's noise.
-func BenchmarkHeldBesideRelease(b *testing.B) {
-	b.Run("with lifelines", func(b *testing.B) { heldBesideRelease(b, "3s") })
-	b.Run("without", func(b *testing.B) { heldBesideRelease(b, "off") })
-}
-
-func heldBesideRelease(b *testing.B, disconnectTimeout string) {
-	b.Helper()
-	const workers = 1000
-	var cpuRatios, memoryRatios []float64
-	for b.Loop() {
-		var cpu, memory [2]float64
-		var both sync.WaitGroup
-		for i, path := range []string{program.Current(b), program.Third.Coordsvc(b)} {
-			server := spawnProgram(b, path, "--heartbeat-timeout", "15s", "--disconnect-timeout", disconnectTimeout)
-			both.Go(func() { cpu[i], memory[i] = atRest(b, server, workers) })
-		}
-		both.Wait()
-		cpuRatios = append(cpuRatios, cpu[0]/cpu[1])
-		memoryRatios = append(memoryRatios, memory[0]/memory[1])
-	}
-	b.ReportMetric(0, "ns/op")
-	b.ReportMetric(median(cpuRatios), "cpu-ratio")
-	b.ReportMetric(median(memoryRatios), "memory-ratio")
-}
-
 // rollout is what the start of a fleet and one rollout have cost.
 type rollout struct {
 	start time.Duration
@@ -244,22 +216,19 @@ func BenchmarkRollout(b *testing.B) {
 	}
 }
 
-// BenchmarkLargeRollout replaces 8,000 workers, on this build and on the newest release.
+// BenchmarkLargeRollout replaces 8,000 workers.
 func BenchmarkLargeRollout(b *testing.B) {
-	besideRelease(b, func(b *testing.B, path string) {
-		b.Helper()
-		var cpus, gaps, waits []float64
-		for b.Loop() {
-			r := measureRollout(b, spawnProgram(b, path, "--heartbeat-timeout", "15s"), 8000)
-			cpus = append(cpus, r.cpu)
-			gaps = append(gaps, r.Gap(99).Seconds())
-			waits = append(waits, r.otherGroup.Seconds())
-		}
-		b.ReportMetric(0, "ns/op")
-		b.ReportMetric(median(cpus)*1e6, "cpu-µs/move")
-		b.ReportMetric(median(gaps), "s-gap-p99")
-		b.ReportMetric(median(waits)*1000, "ms-other-group")
-	})
+	var cpus, gaps, waits []float64
+	for b.Loop() {
+		r := measureRollout(b, spawn(b, "--heartbeat-timeout", "15s"), 8000)
+		cpus = append(cpus, r.cpu)
+		gaps = append(gaps, r.Gap(99).Seconds())
+		waits = append(waits, r.otherGroup.Seconds())
+	}
+	b.ReportMetric(0, "ns/op")
+	b.ReportMetric(median(cpus)*1e6, "cpu-µs/move")
+	b.ReportMetric(median(gaps), "s-gap-p99")
+	b.ReportMetric(median(waits)*1000, "ms-other-group")
 }
 
 // BenchmarkManifestsLimit replaces the workers that the manifests' memory limit is meant for. None may be refused.

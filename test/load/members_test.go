@@ -32,9 +32,9 @@ type tenants struct {
 	changes chan time.Time
 }
 
-func startTenants(b *testing.B, path string, workers int, startWorker func(*tenants, *testing.B, int)) *tenants {
+func startTenants(b *testing.B, workers int, startWorker func(*tenants, *testing.B, int)) *tenants {
 	b.Helper()
-	t := &tenants{service: spawnProgram(b, path, "--heartbeat-timeout", "15s"), changes: make(chan time.Time, 2)}
+	t := &tenants{service: spawn(b, "--heartbeat-timeout", "15s"), changes: make(chan time.Time, 2)}
 	o := client.Options{Servers: []string{"http://" + t.service.address}, Group: "g", RequestTimeout: time.Minute}
 	var err error
 	t.members, err = client.NewMembers(o)
@@ -110,26 +110,23 @@ func (t *tenants) startPython(b *testing.B, _ int) {
 	}()
 }
 
-// BenchmarkFirstSync adds 100,000 members to 120 Go workers, on this build and on the newest release.
+// BenchmarkFirstSync adds 100,000 members to 120 Go workers.
 func BenchmarkFirstSync(b *testing.B) {
-	besideRelease(b, func(b *testing.B, path string) {
-		b.Helper()
-		var times, cpus, waits []float64
-		for b.Loop() {
-			t := startTenants(b, path, 120, (*tenants).startGo)
-			began := time.Now()
-			otherGroup := standBy(b, t.service.address)
-			t.add(b, 100_000)
-			times = append(times, time.Since(began).Seconds())
-			cpus = append(cpus, t.service.cpuSeconds(b))
-			waits = append(waits, otherGroup().Seconds())
-			t.end()
-		}
-		b.ReportMetric(0, "ns/op")
-		b.ReportMetric(median(times), "s-until-served")
-		b.ReportMetric(median(cpus), "s-cpu")
-		b.ReportMetric(median(waits)*1000, "ms-other-group")
-	})
+	var times, cpus, waits []float64
+	for b.Loop() {
+		t := startTenants(b, 120, (*tenants).startGo)
+		began := time.Now()
+		otherGroup := standBy(b, t.service.address)
+		t.add(b, 100_000)
+		times = append(times, time.Since(began).Seconds())
+		cpus = append(cpus, t.service.cpuSeconds(b))
+		waits = append(waits, otherGroup().Seconds())
+		t.end()
+	}
+	b.ReportMetric(0, "ns/op")
+	b.ReportMetric(median(times), "s-until-served")
+	b.ReportMetric(median(cpus), "s-cpu")
+	b.ReportMetric(median(waits)*1000, "ms-other-group")
 }
 
 // BenchmarkMembers adds a member, changes its config and removes it, 200 times a turn. It reports the time until a
@@ -145,7 +142,7 @@ func BenchmarkMembers(b *testing.B) {
 		{99_999, 120, 40 * time.Millisecond, (*tenants).startGo}, // the new member reaches the limit
 	} {
 		b.Run(strconv.Itoa(c.names), func(b *testing.B) {
-			t := startTenants(b, program.Current(b), c.workers, c.start)
+			t := startTenants(b, c.workers, c.start)
 			t.add(b, c.names)
 			starts := t.starts.Load()
 			spent := t.service.cpuSeconds(b)

@@ -30,13 +30,6 @@ func spawn(b *testing.B, args ...string) process {
 	return spawnProgram(b, program.Current(b), args...)
 }
 
-// besideRelease runs a benchmark on this build, and then on the newest release.
-func besideRelease(b *testing.B, measure func(b *testing.B, path string)) {
-	b.Helper()
-	b.Run("current", func(b *testing.B) { measure(b, program.Current(b)) })
-	b.Run("release", func(b *testing.B) { measure(b, program.Third.Coordsvc(b)) })
-}
-
 func spawnProgram(b *testing.B, path string, args ...string) process {
 	b.Helper()
 	free, err := new(net.ListenConfig).Listen(b.Context(), "tcp", "127.0.0.1:0")

@@ -23,40 +23,23 @@ import (
 	"github.com/coordsvc/coordsvc/test/program"
 )
 
-// build is a version of the service, and the directory with the packages of the same version.
-type build struct{ coordsvc, source string }
-
-func currentBuild(b *testing.B) build {
+// stepWorker compiles a program of testdata/steps, and returns its command.
+func stepWorker(b *testing.B, language string) []string {
 	b.Helper()
-	return build{program.Current(b), program.Path(b, ".")}
-}
-
-// onBothBuilds runs a benchmark on this build, and then on the first release with steps.
-func onBothBuilds(b *testing.B, name string, measure func(*testing.B, build)) {
-	b.Helper()
-	b.Run(name+"/current", func(b *testing.B) { measure(b, currentBuild(b)) })
-	b.Run(name+"/release", func(b *testing.B) {
-		measure(b, build{program.Fourth.Coordsvc(b), program.Fourth.Source(b, ".")})
-	})
-}
-
-// worker compiles a program of testdata/steps, and returns its command.
-func (v build) worker(b *testing.B, language string) []string {
-	b.Helper()
-	programs, dir := program.Path(b, "test/load/testdata/steps"), b.TempDir()
+	root, programs, dir := program.Path(b, "."), program.Path(b, "test/load/testdata/steps"), b.TempDir()
 	compile := func(command string) {
 		cmd := exec.CommandContext(b.Context(), "bash", "-c", command)
 		cmd.Dir = dir
-		cmd.Env = append(os.Environ(), "ROOT="+v.source, "PROGRAMS="+programs)
+		cmd.Env = append(os.Environ(), "ROOT="+root, "PROGRAMS="+programs)
 		out, err := cmd.CombinedOutput()
 		require.NoError(b, err, "%s", out)
 	}
 	switch language {
 	case "Python":
-		path := "PYTHONPATH=" + v.source + "/clients/python/src"
+		path := "PYTHONPATH=" + root + "/clients/python/src"
 		return []string{"env", path, program.Built(b, "psycopg/bin/python"), "-B", programs + "/worker.py"}
 	case "TypeScript":
-		index := program.TypeScriptPackage(b, v.source+"/clients/typescript") + "/built/src/index.js"
+		index := program.TypeScriptPackage(b, root+"/clients/typescript") + "/built/src/index.js"
 		return []string{"env", "STEPS_PACKAGE=" + index, "node", programs + "/worker.mjs"}
 	case "Java":
 		compile(program.Javac + `"$PROGRAMS"/Steps.java`)

@@ -28,23 +28,20 @@ const createJobs = `CREATE TABLE jobs (
 func BenchmarkTable(b *testing.B) {
 	s := shape{tenants: 1000, workers: 2, every: 10, size: 100}
 	b.Setenv("STEP_WAITS", "0.1")
-	onBothBuilds(b, "Python", func(b *testing.B, v build) {
-		b.Helper()
-		store, jobs, batchedJobs := engine.StartPostgres(b, 1), engine.StartPostgres(b, 1), engine.StartPostgres(b, 1)
-		table := pollTable(b, s, jobs, "table.py")
-		batching := pollTable(b, s, batchedJobs, "batching_table.py")
-		service := spawnProgram(b, v.coordsvc, defaultTimeout, "--postgres-url", store.URL(store.Addr(1)))
-		ours := stepOn(b, service, s, v.worker(b, "Python"))
+	store, jobs, batchedJobs := engine.StartPostgres(b, 1), engine.StartPostgres(b, 1), engine.StartPostgres(b, 1)
+	table := pollTable(b, s, jobs, "table.py")
+	batching := pollTable(b, s, batchedJobs, "batching_table.py")
+	service := spawn(b, defaultTimeout, "--postgres-url", store.URL(store.Addr(1)))
+	ours := stepOn(b, service, s, stepWorker(b, "Python"))
 
-		ourCost := meter(ours, map[string][]process{"service": {service}, "postgres": processesOf(store)})
-		tablesCost := meter(table, map[string][]process{"postgres": processesOf(jobs)})
-		batchingCost := meter(batching, map[string][]process{"postgres": processesOf(batchedJobs)})
-		time.Sleep(measuredFor)
-		b.ReportMetric(0, "ns/op")
-		cost := ourCost("ours")
-		b.ReportMetric(cost/tablesCost("table"), "ratio")
-		b.ReportMetric(cost/batchingCost("batching"), "ratio-batching")
-	})
+	ourCost := meter(ours, map[string][]process{"service": {service}, "postgres": processesOf(store)})
+	tablesCost := meter(table, map[string][]process{"postgres": processesOf(jobs)})
+	batchingCost := meter(batching, map[string][]process{"postgres": processesOf(batchedJobs)})
+	time.Sleep(measuredFor)
+	b.ReportMetric(0, "ns/op")
+	cost := ourCost("ours")
+	b.ReportMetric(cost/tablesCost("table"), "ratio")
+	b.ReportMetric(cost/batchingCost("batching"), "ratio-batching")
 }
 
 func pollTable(b *testing.B, s shape, db *engine.Postgres, script string) *steppers {

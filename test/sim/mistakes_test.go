@@ -50,7 +50,7 @@ var mistakes = []mistake{
 	{"a drop never becomes an orphan", "rules/peers/drop.go", "orphanDropped(d, &p, subs)", "_ = subs"},
 	{"a claim that was never begun is forgotten", "rules/peers/drop.go", "state.Without(subs, p.Serves)", "subs[:0]"},
 	{"a peer recovers what it does not serve", "rules/peers/drop.go", "serves[o.Subscription]", "serves != nil"},
-	{"finished is ignored", "rules/peers/finish.go", "n.Finished || emptied", "emptied"},
+	{"finished is ignored", "rules/peers/finish.go", "return n.Finished", "return false"},
 	{"a late announcement undoes finished", "rules/peers/shutdown.go", " || r.followsFinished(d, &p, n)", ""},
 	{
 		"a process with an incarnation never rejoins", "rules/peers/drain.go",

@@ -1,6 +1,10 @@
 package main
 
-import "slices"
+import (
+	"os"
+	"slices"
+	"strings"
+)
 
 // coreTests are a sample of the tiers engines, browser and clients. Each has its package and its name.
 func coreTests() []string {
@@ -31,6 +35,15 @@ const concurrentPackages = "./client ./internal/agent ./internal/app ./internal/
 	"./internal/cluster ./internal/coordinator ./internal/elector ./internal/ledger ./internal/ledger/file " +
 	"./internal/monitor/... ./internal/state ./internal/transport/... ./internal/webhook ./internal/api " +
 	"./internal/query ./internal/telemetry"
+
+// isLeftToCore is true for a test of the gate that core repeats with the race detector, if core is going to run too.
+func isLeftToCore(t test) bool {
+	inConcurrent := slices.ContainsFunc(strings.Fields(concurrentPackages), func(pattern string) bool {
+		tree, isTree := strings.CutSuffix(pattern, "/...")
+		return t.pkg == tree || isTree && strings.HasPrefix(t.pkg, tree+"/")
+	})
+	return inConcurrent && os.Getenv("CORE_FOLLOWS") == "yes"
+}
 
 // core is what CI runs after the gate and the linters, whatever has changed. Other tiers have its tests too.
 func core() tier {

@@ -92,8 +92,7 @@ func tagged(tag string) func(test) bool {
 
 const compatNeeds = "postgresql redis-server openssl procps curl nodejs npm default-jdk-headless maven consul zookeeper " +
 	"etcd kubernetes kubernetes-tools node python golangci-lint oasdiff apidiff japicmp " +
-	"python3-pip generators/python " +
-	"released/4dae72d released/e4b7771 released/3a8643e released/c0572bf released/523d3a9 released/219b78f"
+	"python3-pip generators/python baseline"
 
 func tiers() []tier {
 	const (
@@ -102,8 +101,7 @@ func tiers() []tier {
 			"procps curl haproxy nginx prometheus amqp-tools python3-pika consul kafka zookeeper etcd kubernetes " +
 			"python313"
 		clients = "nodejs npm default-jdk-headless maven libpostgresql-jdbc-java python3-pip openssl curl postgresql " +
-			"haproxy procps consul node python python313 generators/python generators/typescript " +
-			"released/e4b7771 released/3a8643e released/c0572bf released/523d3a9 released/219b78f"
+			"haproxy procps consul node python python313 generators/python generators/typescript baseline"
 		browser = "chromium-headless-shell curl consul nodejs npm issuer"
 	)
 	return []tier{
@@ -112,7 +110,7 @@ func tiers() []tier {
 			{
 				name: "unit", packages: all, cached: true, flags: "-p 3 -parallel 8",
 				takes: func(t test) bool {
-					return !isRule(t) && !isSlow(t) && !isTrouble(t) && !t.startsProcesses
+					return !isRule(t) && !isSlow(t) && !isTrouble(t) && !t.startsProcesses && !isLeftToCore(t)
 				},
 			},
 		}},
@@ -181,7 +179,8 @@ func tiers() []tier {
 		{
 			name: "compat", needs: compatNeeds,
 			inputs: "openapi.yaml internal/state internal/ledger internal/telemetry internal/webhook/schema internal/tools " +
-				"cmd internal/cli client clients deploy/helm testdata/released test/e2e/compat* test/e2e/testdata",
+				"cmd internal/cli client clients deploy/helm testdata/released test/breaks test/e2e/compat* " +
+				"test/e2e/testdata",
 			stages: []stage{
 				{name: "contract", target: "lint-contract"},
 				compatStage(),

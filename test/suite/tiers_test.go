@@ -13,7 +13,7 @@ import (
 const root = "../.."
 
 func TestTiers_RunEveryTestAndTheGateRunsNoneTwice(t *testing.T) {
-	t.Parallel()
+	t.Setenv("CORE_FOLLOWS", "no")
 	listings := map[string][]test{}
 	list := func(s stage) []test {
 		if listings[s.tags+s.packages] == nil {

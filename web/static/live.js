@@ -20,12 +20,6 @@
   const page = () => byId("page");
   const paused = () => !page().dataset.src;
 
-  // During an upgrade, a newer replica serves this script for an older leader's page, which it cannot update.
-  if (page().dataset.src === undefined) {
-    if (!document.querySelector(".confirm")) setTimeout(() => location.reload(), 15000);
-    return;
-  }
-
   // ---- the server's clock
 
   let offset = 0; // server minus browser, ms

@@ -8,7 +8,6 @@ export const GATHERED = 1;
 export const AT_ONCE = 0.02;
 /** For an ordinary success. It is GATHERED, unless the service asks a busy worker for more. */
 export const ROUTINE = 3;
-export const TOO_OLD = "this version of coordsvc keeps no checkpoints; upgrade the service";
 
 /** That of one grant. */
 export class Checkpoint {
@@ -114,14 +113,14 @@ export class Checkpoint {
     });
   }
 
-  message(subscription: string, withStep: boolean): object {
+  message(subscription: string): object {
     return {
       subscription,
       fencing_token: this.token,
       sequence: this.#sequence,
       json: this.#hasSaved ? this.text : undefined,
       step_age_seconds: this.#hasStepped ? clock() - (this.steppedAt ?? 0) : undefined,
-      step: withStep && this.step.begun ? this.step.report() : undefined,
+      step: this.step.begun ? this.step.report() : undefined,
     };
   }
 

@@ -58,7 +58,6 @@ export interface Reply extends Receipts {
   serve?: Grant[];
   prepare?: Omit<Grant, "fencing_token">[];
   stop?: StopOrder[];
-  takes_results?: boolean;
   revision?: number;
   when_cut_off?: string;
   version_failing?: boolean;
@@ -225,7 +224,7 @@ export abstract class Member {
     return beforeDeadline(connected, this.answeredAt + this.timeout - now);
   }
 
-  async #heartbeat(work: object, waiting: { hold?: number; held?: string }): Promise<Reply> {
+  #heartbeat(work: object, waiting: { hold?: number; held?: string }): Promise<Reply> {
     const { signal } = this.#ended;
     const unanswered = clock() - this.answeredAt;
     // The many retries before the heartbeat timeout must not each try the other replicas after it.
@@ -237,12 +236,7 @@ export abstract class Member {
       ...work,
       unanswered_seconds: !waiting.held && Number.isFinite(unanswered) ? unanswered : undefined,
     };
-    try {
-      return await this.service.call("/v1/heartbeats/held", body, { ...waiting, until, signal });
-    } catch (error) {
-      if (!(error instanceof Refused && error.status === 404)) throw error;
-      return this.service.call("/v1/heartbeats", body, { signal }); // an older service
-    }
+    return this.service.call("/v1/heartbeats/held", body, { ...waiting, until, signal });
   }
 
   #answered(sent: number, vacated: boolean, saves: boolean, reply: Reply): void {

@@ -1,4 +1,4 @@
-import { AT_ONCE, Checkpoint, GATHERED, ROUTINE, TOO_OLD } from "./checkpoint.js";
+import { AT_ONCE, Checkpoint, GATHERED, ROUTINE } from "./checkpoint.js";
 import type { Grant, Receipt, Receipts, StopOrder } from "./member.js";
 import { clock } from "./service.js";
 import { FirstSteps } from "./step-record.js";
@@ -23,10 +23,6 @@ type Named = [string, Checkpoint];
 
 /** Sends the checkpoints of a worker's grants, until the service has answered them. */
 export class Outbox {
-  /** The leader has the call for results, and knows steps. */
-  takesResults = false;
-  /** The service was rolled back to a version without checkpoints. */
-  ignored = false;
   receiptAt = -Infinity;
   readonly firsts = new FirstSteps();
   readonly #byName = new Map<string, Checkpoint>();
@@ -50,15 +46,12 @@ export class Outbox {
   }
 
   /** Takes the checkpoints of new grants, and drops those that neither a handler nor the service needs. */
-  follow(grants: Grant[], stops: Map<string, StopOrder>, takesResults: boolean): void {
-    const upgraded = takesResults && !this.takesResults;
-    this.takesResults = takesResults;
+  follow(grants: Grant[], stops: Map<string, StopOrder>): void {
     const listed = new Map(grants.map((grant) => [grant.subscription, grant.fencing_token]));
     for (const [name, known] of this.#byName) {
       if (listed.get(name) !== known.token) this.#noteEnd(name, known, stops.get(name));
-      const needed = listed.has(name) || this.sender.runs(name) || (known.unsettled && !this.ignored);
+      const needed = listed.has(name) || this.sender.runs(name) || known.unsettled;
       if (!needed) this.#byName.delete(name);
-      else if (upgraded && (known.step.begun || known.urgent)) known.tell();
     }
     for (const grant of grants) {
       // Under a known token, this process has the newest value.
@@ -111,7 +104,7 @@ export class Outbox {
   }
 
   #stopped(): Named[] {
-    return this.ignored ? [] : this.#unsettled(false);
+    return this.#unsettled(false);
   }
 
   /** The stopped subscriptions whose next owners must wait for their last checkpoints. */
@@ -120,7 +113,7 @@ export class Outbox {
   }
 
   #usesCall(): boolean {
-    return this.takesResults && this.#failedAt === undefined;
+    return this.#failedAt === undefined;
   }
 
   /** A heartbeat takes the checkpoints of stopped handlers, and those that no call for results will take. */
@@ -138,7 +131,7 @@ export class Outbox {
     const saves = [];
     let room = MAX_SENT;
     for (const [name, known] of all) {
-      const message = known.message(name, this.takesResults);
+      const message = known.message(name);
       room -= Buffer.byteLength(JSON.stringify(message)) + 1;
       if (room < 0) {
         known.makeUrgent();
@@ -158,10 +151,7 @@ export class Outbox {
 
   /** Applies the answer to a request that had checkpoints. */
   settle({ saved, checkpoint_wait_seconds: wait }: Receipts): void {
-    if (!saved && !this.ignored) this.sender.warn(TOO_OLD);
-    this.ignored = !saved;
     if (clock() >= (this.#failedAt ?? 0) + CALL_PAUSE) this.#failedAt = undefined;
-    if (this.ignored) this.#lost.clear();
     for (const receipt of saved ?? []) this.#take(receipt);
     if (wait) this.#notBefore = clock() + wait;
     // Without a newer request to send, those that are left did not fit, or the store did not take them.

@@ -102,7 +102,7 @@ export class Placed extends Member {
       follows: this.#follows,
       subscriptions: serving.map((share) => share.subscription).sort(),
       // In pending, a subscription without a token would count as a second owner.
-      pending: [...pending, ...this.#outbox.holding().filter((name) => this.#hasPlaceFor(name))],
+      pending: [...pending, ...this.#outbox.holding()],
       prepared: this.options.staged ? all.filter(isPrepared).map((share) => share.subscription) : undefined,
       cannot: Object.fromEntries(cannot.map(([name, { reason }]) => [name, reason])),
       work: Object.fromEntries(serving.map((share) => [share.subscription, share.describeWork()])),
@@ -115,15 +115,9 @@ export class Placed extends Member {
     this.#outbox.settle(reply);
   }
 
-  /** False for a lost name. Beside a full list, version c0572bf would refuse the heartbeat. */
-  #hasPlaceFor(name: string): boolean {
-    return this.#outbox.takesResults || this.#listed.size === 0 || this.#listed.has(name) || this.#stops.has(name);
-  }
-
   protected apply(reply: Reply): void {
-    const { serve, prepare = [], stop = [], revision = 0, when_cut_off, etag, version_failing = false } = reply;
+    const { serve, prepare = [], stop = [], revision = 0, when_cut_off, version_failing = false } = reply;
     this.#noteReadiness(version_failing);
-    if (!etag) this.#warnOnce("this version of coordsvc places no work; upgrade the service");
     if (revision < this.#follows) return; // answers may overtake one another
     this.#follows = revision;
     if (!serve) return; // the list is unchanged
@@ -133,7 +127,7 @@ export class Placed extends Member {
     this.#grants = new Map(grants.map((grant) => [grant.subscription, this.#withConfig(grant)]));
     this.#stops = new Map(stop.map((order) => [order.subscription, order]));
     this.#followAt = -Infinity;
-    this.#outbox.follow(serve, this.#stops, reply.takes_results ?? false);
+    this.#outbox.follow(serve, this.#stops);
     for (const [name, { token }] of this.#failed) if (this.#listed.get(name) !== token) this.#failed.delete(name);
   }
 
@@ -216,8 +210,6 @@ export class Placed extends Member {
     for (const share of this.#running.values()) {
       if (share.asked.aborted || this.#closed || !this.#goesOn(share)) {
         deadline = Math.min(deadline, this.#askToStop(share, now));
-      } else {
-        share.kept ??= this.#outbox.of(share.subscription, share.granted);
       }
     }
     if (this.leavingSince === undefined) this.#startNew();
@@ -242,7 +234,7 @@ export class Placed extends Member {
   }
 
   #hasLongDrain(): boolean {
-    return this.drain > USUAL_DRAIN && this.#outbox.takesResults;
+    return this.drain > USUAL_DRAIN;
   }
 
   #endOfGrace(share: Share, { reason, patience_seconds: patience = 0 }: Order, now: number): Deadline {

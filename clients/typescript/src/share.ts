@@ -1,5 +1,5 @@
 import { setImmediate, setTimeout } from "node:timers/promises";
-import { Checkpoint, TOO_OLD } from "./checkpoint.js";
+import { Checkpoint } from "./checkpoint.js";
 import type { CheckpointReads } from "./checkpoint-reads.js";
 import { decode, encode } from "./checkpoint-value.js";
 import { CoordsvcError, Lost } from "./errors.js";
@@ -33,8 +33,6 @@ export interface Steps {
 
 /** A subscription that this process owns, or a term of leadership. Tests of a handler can create one. */
 export class Share {
-  /** The fencing token. A staged share throws before `own`. */
-  declare readonly token: number;
   /** @internal */
   work: { position?: number; reports?: number; behind_seconds?: number; load?: number } | undefined;
   /** @internal It is 0 while the share is being prepared. */
@@ -65,7 +63,7 @@ export class Share {
   /** @internal */
   kept: Checkpoint | undefined;
   /** @internal */
-  whyNotKept = TOO_OLD;
+  whyNotKept = "coordsvc granted the subscription without its checkpoint";
   /** @internal The worker's. */
   slots = new Slots();
   /** @internal */
@@ -76,8 +74,6 @@ export class Share {
   chosenWait: number | undefined;
   /** @internal The step that was due at the start has not succeeded yet. */
   unproved = false;
-  /** @internal Makes the share count as starting again, and logs why. */
-  holdBack = (why: string): void => console.warn(why);
   /** @internal */
   warn: (message: string) => void = console.warn;
 
@@ -97,12 +93,12 @@ export class Share {
   ) {
     this.kept = new Checkpoint(token, encode(checkpoint, "null", this.warn));
     this.granted = token;
-    this.#showToken();
   }
 
-  /** Makes the token an own property, so that a copy such as `{ ...share }` has it. */
-  #showToken(): void {
-    Object.defineProperty(this, "token", { value: this.granted, enumerable: true, configurable: true });
+  /** The fencing token. A staged share throws before `own`. */
+  get token(): number {
+    if (!this.#owned) throw new TypeError("a staged share has no token yet; call `await share.own()` first");
+    return this.granted;
   }
 
   /**
@@ -116,7 +112,6 @@ export class Share {
     await this.#decided;
     this.check();
     this.#owned = true;
-    this.#showToken();
     return this.granted;
   }
 
@@ -132,20 +127,11 @@ export class Share {
   attach(onChange: () => void, warn: (message: string) => void): void {
     this.#onChange = onChange;
     this.warn = warn;
-    this.holdBack = (why) => {
-      warn(why);
-      this.starting = true;
-      onChange();
-    };
   }
 
   /** @internal */
   stage(): void {
     this.#owned = false;
-    const get = (): never => {
-      throw new TypeError("a staged share has no token yet; call `await share.own()` first");
-    };
-    Object.defineProperty(this, "token", { get, enumerable: false });
     this.starting = true;
     if (this.granted === 0) this.#decided = new Promise((resolve) => (this.#decide = resolve));
   }
@@ -185,7 +171,7 @@ export class Share {
    * change too. Throws a RangeError instead of rounding a whole number.
    */
   get checkpoint(): unknown {
-    const { text } = this.#checkpoint();
+    const { text } = this.ownCheckpoint();
     return this.reads ? this.reads.read(text) : decode(text);
   }
 
@@ -194,7 +180,7 @@ export class Share {
    * and a stop waits for it. So only a crash makes the next owner repeat work. Throws a RangeError for a larger value.
    */
   save(value: unknown): void {
-    const checkpoint = this.#checkpoint();
+    const checkpoint = this.ownCheckpoint();
     checkpoint.save(encode(this.reads ? this.reads.toSave(value) : value, checkpoint.text, this.warn));
     this.reads &&= this.reads.afterSave(value);
     if (this.steps) this.countReport();
@@ -212,10 +198,11 @@ export class Share {
 
   /** Resolves when the service has stored what was saved. It waits through an outage. Rejects with Lost. */
   async flush(): Promise<void> {
-    await this.#checkpoint().flush(this.signal);
+    await this.ownCheckpoint().flush(this.signal);
   }
 
-  #checkpoint(): Checkpoint {
+  /** @internal */
+  ownCheckpoint(): Checkpoint {
     if (!this.#owned) throw new TypeError("a staged share has no checkpoint yet; call `await share.own()` first");
     if (!this.kept) throw new CoordsvcError(this.whyNotKept);
     return this.kept;
@@ -245,7 +232,7 @@ export class Share {
     if (!this.steps?.waitsInOrder()) return this.work;
     this.countReport();
     const { position, load } = this.work ?? {};
-    if (!this.outbox?.takesResults || !this.kept?.stored || position !== undefined) return this.work;
+    if (!this.kept?.stored || position !== undefined) return this.work;
     return load === undefined ? undefined : { load };
   }
 

@@ -83,18 +83,13 @@ export class StepLoop implements Steps {
     return `${this.share.work?.position ?? 0} ${this.checkpoint.text}`;
   }
 
-  #takesResults(): boolean {
-    return this.share.outbox?.takesResults ?? false;
-  }
-
   /** The time of a first step is stored, so that restarts cannot put it off. */
   #takeOver(): void {
     const { share, checkpoint } = this;
     const { every, timeout } = this.step;
     const record = this.#record;
     record.takeOver(every, timeout, checkpoint.steppedAt);
-    const isFirst = every > 0 && record.due === undefined;
-    if (isFirst) {
+    if (every > 0 && record.due === undefined) {
       record.due = clock() + (share.outbox?.firsts.delay(every, checkpoint.steppedAt) ?? 0);
       checkpoint.beginPeriod(record.due - every);
     }
@@ -103,7 +98,7 @@ export class StepLoop implements Steps {
     share.steps = this;
     share.unproved = record.errors > 0 || this.#wakeAt <= clock();
     share.countReport();
-    if (isFirst || this.#takesResults()) checkpoint.tell();
+    checkpoint.tell();
   }
 
   #isEarly(): boolean {
@@ -146,7 +141,7 @@ export class StepLoop implements Steps {
   }
 
   noteStop(deadline: number): void {
-    if (!this.#stepping || !this.#takesResults()) return;
+    if (!this.#stepping) return;
     this.#record.stopBy = deadline;
     this.checkpoint.tell(AT_ONCE);
   }
@@ -212,7 +207,7 @@ export class StepLoop implements Steps {
     if (chosen !== undefined) record.due = now + chosen;
     this.#wakeAt = record.due ?? now;
     this.share.unproved = false;
-    if (record.every || (this.#takesResults() && (awaited || now >= this.#toldAt + QUIET_SUCCESSES))) {
+    if (record.every || awaited || now >= this.#toldAt + QUIET_SUCCESSES) {
       this.#toldAt = now;
       this.checkpoint.tell(pressing ? GATHERED : ROUTINE);
     }
@@ -240,7 +235,7 @@ export class StepLoop implements Steps {
     while (checkpoint.unsettled && clock() < this.#wakeAt && (await share.sleep(pause))) {
       pause = Math.min(2 * pause, 0.5);
     }
-    return checkpoint.unsettled && !share.outbox.ignored;
+    return checkpoint.unsettled;
   }
 
   #noteError(reason: string): void {

@@ -1,4 +1,3 @@
-import type { Checkpoint } from "./checkpoint.js";
 import { type Handler, LONGEST_TIMER, Share, type StepShare } from "./share.js";
 import { Slots } from "./slots.js";
 import { runOnce, StepLoop } from "./step-loop.js";
@@ -34,16 +33,8 @@ export function step(
   const settings = { once, every, timeout, warnedOfSpinning: false };
   return async (share) => {
     await share.own();
-    const checkpoint = await awaitCheckpoint(share);
-    if (checkpoint) await new StepLoop(settings, share, checkpoint, ownSlots ?? share.slots).run();
+    await new StepLoop(settings, share, share.ownCheckpoint(), ownSlots ?? share.slots).run();
   };
-}
-
-/** Never starts from nothing on an older service. Meanwhile the subscription does not count as served. */
-async function awaitCheckpoint(share: Share): Promise<Checkpoint | undefined> {
-  if (!share.kept) share.holdBack(`the step of ${share.subscription} waits: ${share.whyNotKept}`);
-  while (!share.kept) if (!(await share.sleep(0.5))) break; // oxlint-disable-line no-await-in-loop
-  return share.kept;
 }
 
 /** What a step finds in its share. */

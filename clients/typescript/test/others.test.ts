@@ -236,12 +236,3 @@ test("an Elector stands again after a leader that follows isLeader", async (t) =
   });
   assert.ok(epochs[1]! > epochs[0]!);
 });
-
-test("a copy of a share has its token", async () => {
-  const share = new Share("s", 7);
-  assert.equal({ ...share }.token, 7);
-  share.stage();
-  assert.equal({ ...share }.token, undefined);
-  await share.own();
-  assert.equal({ ...share }.token, 7);
-});

@@ -1,11 +1,10 @@
 # Where the data lives: embedded (a volume), kubernetes (Secrets), postgres, consul, or url for etcd, ZooKeeper and
 # Redis. See docs/run/kubernetes.md.
-# If it is empty, postgres.existingSecret chooses between PostgreSQL and Consul, and two Secrets must exist:
-# coordsvc-engines (amqp-url) and coordsvc-auth (tokens.yaml).
+# It is required.
 store: ""
 
 # Installations with the same name on one store are one cluster, and another name shows no data.
-# The default is NAMESPACE.RELEASE if store is set, and otherwise settings.COORDSVC_CLUSTER.
+# The default is NAMESPACE.RELEASE.
 clusterName: ""
 
 # The embedded store has one replica instead.
@@ -30,13 +29,13 @@ image:
 imagePullSecrets: []
 
 auth:
-  # The Secret whose key tokens.yaml is the token file. If store is set and there is no Secret coordsvc-auth, the chart
+  # The Secret whose key tokens.yaml is the token file. If there is no Secret coordsvc-auth, the chart
   # creates one, and the first replica adds an admin's token. Any other name must exist.
   existingSecret: coordsvc-auth
   # Entries for the chart's own token file, such as
   # [{namespace: orders, name: worker, scope: worker, groups: [orders], bind_to_pod: true}]. A change rolls the replicas.
   serviceAccounts: []
-  # Turns authentication off, for a trusted network. Without store, existingSecret must then be empty.
+  # Turns authentication off, for a trusted network.
   insecureNoAuth: false
 
 # HTTPS, between the replicas too. The Secret is one of the type kubernetes.io/tls; "" is HTTP.
@@ -66,7 +65,7 @@ bus:
 
 rabbitmq:
   # Without bus.existingSecret: the Secret whose key amqp-url is such a URL. It is read only at the start. "" for no bus.
-  # If store is set, coordsvc-engines may be absent.
+  # coordsvc-engines may be absent.
   existingSecret: coordsvc-engines
 
 # Any further setting of `coordsvc serve --help`, by the name of its variable. A change rolls the replicas.
@@ -188,8 +187,6 @@ ingress:
 
 serviceAccount:
   annotations: {}
-  # Mounts the replicas' own token, with which they read the keys for service_accounts. It is on if store is set.
-  automount: false
 
 # OpenShift chooses the user itself: set runAsUser, runAsGroup and fsGroup to null.
 podSecurityContext:

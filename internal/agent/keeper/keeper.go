@@ -151,16 +151,10 @@ func (k *keeper) start(t terminal) (err error) {
 	return err
 }
 
-// awaitEnd returns when the program's last process has ended, or has detached.
+// awaitEnd returns when the program's last process has ended.
 func (k *keeper) awaitEnd() {
 	for k.reap() {
-		now := time.Now()
-		if k.spec.MayDetach && isDue(k.stopAt, now) && k.exit.Signal == 0 {
-			k.fuse.disarm()
-			k.report(report{Detached: true})
-			return
-		}
-		k.sendDueSignals(now)
+		k.sendDueSignals(time.Now())
 		select {
 		case <-k.exits:
 		case <-k.nextTimer():

@@ -166,8 +166,6 @@ func (p *Program) Wait(terminated func()) Exit {
 			terminated()
 		case r.Leftovers:
 			p.log.Warn("the program has left processes behind; stopping them", "pid", p.Pid())
-		case r.Detached:
-			p.log.Warn("the job has left processes behind; they run outside the election's lease", "pid", p.Pid())
 		case r.Failed != 0:
 			p.log.Warn("the program could not be started again", "error", r.Failed)
 			return Exit{Code: ExitNotStarted}

@@ -22,8 +22,6 @@ type Spec struct {
 	AfterKeeper syscall.Signal
 	// Recycle starts the program again whenever it exits with 0 by itself.
 	Recycle bool
-	// MayDetach ends the program with its first process, if that exits by itself. The others are left running.
-	MayDetach bool
 	// KeepStderr makes Exit include the tail of the program's standard error.
 	KeepStderr bool
 }
@@ -54,8 +52,6 @@ type report struct {
 	Failed syscall.Errno
 	// Leftovers is true if the keeper is stopping processes that the first one has left behind.
 	Leftovers bool
-	// Detached is true if the keeper leaves such processes running.
-	Detached bool
 	// Terminated is true if the keeper got SIGTERM or SIGINT. A program may send that to its parent, to make it leave.
 	Terminated bool
 	Ended      *Exit

@@ -33,14 +33,6 @@ func (f *deadMansSwitch) arm(group int, s syscall.Signal) {
 	}
 }
 
-func (f *deadMansSwitch) disarm() {
-	if f.ready {
-		for _, end := range f.ends {
-			_, _ = unix.FcntlInt(uintptr(end), unix.F_SETFL, 0) // it cannot fail on an open pipe
-		}
-	}
-}
-
 // hasSurvivors always returns false on Linux, because a subreaper without children has no descendants.
 func hasSurvivors(int) bool { return false }
 

@@ -10,8 +10,6 @@ type deadMansSwitch struct{}
 
 func (deadMansSwitch) arm(int, syscall.Signal) {}
 
-func (deadMansSwitch) disarm() {}
-
 // hasSurvivors reports whether the program's process group still has a member.
 func hasSurvivors(group int) bool { return syscall.Kill(-group, 0) == nil }
 

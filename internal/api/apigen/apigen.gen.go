@@ -1276,8 +1276,7 @@ type FormerCheckpointList struct {
 
 // Grant defines model for Grant.
 type Grant struct {
-	// Checkpoint What earlier owners have saved; empty if none has. It is left out once the subscription runs. If it is absent
-	// before that, this version of the service keeps no checkpoints.
+	// Checkpoint What earlier owners have saved; empty if none has. It is left out once the subscription runs.
 	Checkpoint *GrantedCheckpoint `json:"checkpoint,omitempty"`
 
 	// Config A member's config. It is left out once the subscription runs, so keep it with the token.
@@ -1291,8 +1290,7 @@ type Grant struct {
 	Subscription string `json:"subscription"`
 }
 
-// GrantedCheckpoint What earlier owners have saved; empty if none has. It is left out once the subscription runs. If it is absent
-// before that, this version of the service keeps no checkpoints.
+// GrantedCheckpoint What earlier owners have saved; empty if none has. It is left out once the subscription runs.
 type GrantedCheckpoint struct {
 	// Continues Set if this worker's previous run was cut off, to that run's token. If the process still has that run's
 	// checkpoint in memory, it is newer, so use it instead of `json`.
@@ -1500,8 +1498,7 @@ type HeartbeatReply struct {
 	// absent, this is the new revision of the list that you already have.
 	Revision *int64 `json:"revision,omitempty"`
 
-	// Saved The receipts for the heartbeat's `checkpoints`. Send a checkpoint again if it has no receipt. If the key is
-	// absent although the heartbeat had checkpoints, this version of the service does not store checkpoints.
+	// Saved The receipts for the heartbeat's `checkpoints`. Send a checkpoint again if it has no receipt.
 	Saved *[]CheckpointReceipt `json:"saved,omitempty"`
 
 	// Serve For a worker that sends `can_serve`, the complete list of subscriptions that it should run. Start the
@@ -1520,7 +1517,7 @@ type HeartbeatReply struct {
 	// lost, and must be stopped at once.
 	Stop *[]Stop `json:"stop,omitempty"`
 
-	// TakesResults Sent with `serve`. True if the leader supports `POST /v1/results`, and the field `step` of a checkpoint.
+	// TakesResults Sent with `serve`, and always true.
 	TakesResults *bool `json:"takes_results,omitempty"`
 
 	// VersionFailing True if runs keep failing on the sender's version during its rollout, and otherwise absent. Fail a readiness probe then, so that the rollout pauses.
@@ -1629,7 +1626,7 @@ type ImportReply struct {
 	// Checkpoints The checkpoints whose value changes.
 	Checkpoints int `json:"checkpoints"`
 
-	// FormerCheckpoints The former values in the request. An older version ignores them, and omits this.
+	// FormerCheckpoints The former values in the request.
 	FormerCheckpoints *int `json:"former_checkpoints,omitempty"`
 
 	// Members The members that are new, or whose config changes.

@@ -81,7 +81,7 @@ func (s *Source) principalName(t *token) string {
 
 // A person's session has an id of the form NAME~KEY~KEY~@PROVIDER, with the keys of the identities that matched at the
 // login. So it needs no issuer, and changes to the file apply to it. The claims themselves could be too many for a
-// cookie. A session that version c0572bf began names no provider.
+// cookie.
 const (
 	idSeparator       = "~"
 	providerSeparator = "~@"
@@ -111,17 +111,16 @@ func (s *Source) Lookup(id string) (auth.Principal, bool) {
 	if !ofPerson || err != nil || s.opts.Provider.Issuer == "" {
 		return s.File.Lookup(id)
 	}
-	rest, provider, named := strings.Cut(rest, providerSeparator)
-	if named && provider != s.opts.Provider.fingerprint() {
+	rest, provider, _ := strings.Cut(rest, providerSeparator)
+	if provider != s.opts.Provider.fingerprint() {
 		return auth.Principal{}, false
 	}
-	file := s.Tokens()
 	keys := strings.Split(rest, idSeparator)
 	var matched []auth.Identity
-	for _, identity := range file.Identities() {
+	for _, identity := range s.Tokens().Identities() {
 		if slices.Contains(keys, identity.Key) {
 			matched = append(matched, identity)
 		}
 	}
-	return file.PrincipalOf(string(name), matched), len(matched) > 0
+	return auth.PrincipalOf(string(name), matched), len(matched) > 0
 }

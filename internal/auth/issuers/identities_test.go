@@ -12,7 +12,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/auth"
 )
 
-const identities = `identities:
+const identities = `rights_add_up: true
+identities:
   - {claims: {email: "*@example.com"}, scope: viewer}
   - {claims: {groups: shop}, scope: operator, groups: [shop]}
   - {claims: {groups: [pay, bank]}, scope: operator, group_patterns: [pay-*]}
@@ -104,20 +105,6 @@ func TestLookupEndsSessionsWhenTheirProviderIsReplacedOrTurnedOff(t *testing.T) 
 			_, known := New(options).Lookup(id)
 			assert.Equal(t, provider == r.opts.Provider, known, provider)
 		}
-	})
-}
-
-func TestLookupEndsASessionThatNamesNoProviderWhenSignOnIsTurnedOff(t *testing.T) {
-	bubble(t, identities, func(t *testing.T, r *rig) {
-		id, err := r.login(object{"groups": "shop"}, nil)
-		require.NoError(t, err)
-		released, _, _ := strings.Cut(id, providerSeparator)
-		_, known := r.Lookup(released)
-		assert.True(t, known)
-		options := r.opts
-		options.Provider = Provider{}
-		_, known = New(options).Lookup(released)
-		assert.False(t, known)
 	})
 }
 

@@ -18,6 +18,7 @@ import (
 	"golang.org/x/oauth2"
 
 	"github.com/coordsvc/coordsvc/internal/auth"
+	"github.com/coordsvc/coordsvc/internal/model/plaintext"
 )
 
 // A login in progress is a cookie with the state in its name. So any replica can finish it, and two tabs can log in at
@@ -201,7 +202,7 @@ func (p *Provider) ClientSecret() (string, error) {
 		return "", nil
 	}
 	text, err := os.ReadFile(p.ClientSecretFile)
-	return strings.TrimSpace(strings.TrimPrefix(string(text), "\ufeff")), err
+	return strings.TrimSpace(plaintext.Decode(string(text))), err
 }
 
 // scopesToTry returns the lists of OAuth scopes to try in turn: the configured one, or ever shorter guesses. An issuer

@@ -229,7 +229,7 @@ func (s *Source) authenticate(text string) (verifiedToken, error) {
 		}
 	}
 	matched, err := s.match(a.file, t)
-	a.principal = a.file.PrincipalOf(s.principalName(t), matched)
+	a.principal = auth.PrincipalOf(s.principalName(t), matched)
 	return a, err
 }
 

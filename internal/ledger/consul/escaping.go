@@ -9,15 +9,13 @@ import (
 )
 
 // Newer versions of Consul reject some percent-encoded keys in a transaction, such as that of the name "worker 1". The
-// store escapes those keys differently, without percent signs. It starts to do so only after Consul has rejected a key,
-// because older releases of coordsvc cannot read escaped keys.
+// store escapes those keys differently, without percent signs. It starts to do so after Consul has rejected a key.
 //
 // Such a Consul also refuses to delete the unescaped keys from before its upgrade, so they stay as leftovers. If a
 // record exists in both forms, the one that was written last wins. To delete the record of a leftover, the store writes
 // a tombstone.
 
-// escapedPrefix is the prefix of escaped keys. Older releases do not know it, and so refuse to start rather than load
-// only some of the records.
+// escapedPrefix is the prefix of escaped keys.
 const escapedPrefix = "respelled/"
 
 // tombstone is the value of Consul's Flags field that marks a record as deleted.
@@ -54,9 +52,6 @@ func (s *Store) isEscaped(key string) bool {
 	return strings.HasPrefix(key, s.opts.Prefix+records+escapedPrefix)
 }
 
-// EscapesKeys reports whether the store has started to escape keys.
-func (s *Store) EscapesKeys() bool { return s.escapesKeys.Load() }
-
 // startEscaping switches the store to escaped keys. keys must list all keys that Consul has.
 func (s *Store) startEscaping(keys []string) {
 	s.escapesKeys.Store(true)
@@ -72,7 +67,7 @@ func (s *Store) startEscaping(keys []string) {
 func (s *Store) operation(name string, value []byte) *api.KVTxnOp {
 	plain := s.opts.Prefix + records + name
 	op := &api.KVTxnOp{Verb: api.KVSet, Key: plain, Value: value}
-	if s.EscapesKeys() && isRejected(plain) {
+	if s.escapesKeys.Load() && isRejected(plain) {
 		op.Key = s.opts.Prefix + records + escapeName(name)
 	}
 	switch {

@@ -34,7 +34,7 @@ func (s *Store) Load(ctx context.Context, session string) (map[string][]byte, ui
 	if err != nil {
 		return nil, 0, err
 	}
-	if s.EscapesKeys() || slices.ContainsFunc(keys, s.isEscaped) {
+	if s.escapesKeys.Load() || slices.ContainsFunc(keys, s.isEscaped) {
 		s.startEscaping(keys)
 	}
 	number := ledger.NextNumber(stored, time.Now())

@@ -102,7 +102,7 @@ func (s *Store) Append(ctx context.Context, session string, e ledger.Entry) erro
 		return ledger.ErrDeposed
 	}
 	err := s.write(ctx, session, next, e.Writes)
-	if s.EscapesKeys() || !errors.Is(err, errInvalidKey) {
+	if s.escapesKeys.Load() || !errors.Is(err, errInvalidKey) {
 		return err
 	}
 	keys, err := s.keys(ctx)

@@ -211,7 +211,7 @@ func TestRedis_UnderVolatileLRUNoKeyCanBeEvictedAndALeaseStillEnds(t *testing.T)
 	p := newPlace(t, "redis://coordsvc:PASSWORD@"+server.Addr(1))
 	w := p.lead()
 	require.NoError(t, w.write(ctx, "a"))
-	assert.Contains(t, send("INFO keyspace"), "expires=1,", "a replica of c0572bf needs the expiry")
+	assert.Contains(t, send("INFO keyspace"), "expires=1,", "the lock expires")
 
 	send("CONFIG SET maxmemory 1 maxmemory-policy noeviction")
 	held, err := p.engine().Renew(ctx, w.session, "")

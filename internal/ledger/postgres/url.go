@@ -12,6 +12,8 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/jackc/pgx/v5/pgxpool"
+
+	"github.com/coordsvc/coordsvc/internal/model/plaintext"
 )
 
 // scheme matches the URL's scheme. It accepts the forms of JDBC and SQLAlchemy too, because teams copy the URL from
@@ -42,7 +44,7 @@ const (
 // parse parses a connection URL. Its errors never quote the URL, because any part of a malformed one may be the
 // password.
 func parse(url string) (*pgxpool.Config, error) {
-	url = strings.TrimSpace(strings.TrimPrefix(url, "\ufeff"))
+	url = strings.TrimSpace(plaintext.Decode(url))
 	if !scheme.MatchString(url) {
 		return nil, errForm
 	}

@@ -16,8 +16,8 @@ import (
 )
 
 // Under a volatile policy, Redis may evict any key that has an expiry. So the replicas time the lease themselves, and
-// delete a lock that has not changed for that long. Where nothing is evicted, the lock also has an expiry: a replica of
-// version c0572bf runs only there, and would otherwise wait for ever after a newer leader's crash.
+// delete a lock that has not changed for that long. Where nothing is evicted, the lock also has an expiry, which frees
+// it after all replicas have crashed.
 
 // runLockScript runs an action of store.lua on the lock. It first reads INFO on the same connection, so that both reach
 // the same server. Redis Cloud forbids INFO inside a script.

@@ -12,7 +12,7 @@ if primary ~= '' and get(notes, 'primary') ~= primary then
   redis.call('HSET', notes, 'primary', primary, 'wait', lease .. ' ' .. primary)
 end
 
--- A stamp begins with its key's lease, and changes with each renewal. Version c0572bf writes none: its keys expire.
+-- A stamp begins with its key's lease, and changes with each renewal.
 local function stampOf(key)
   if redis.call('EXISTS', key) == 0 then return '' end
   if key == lock then return get(lock, 'stamp') end

@@ -2,7 +2,6 @@ package wire
 
 import (
 	"testing"
-	"unicode/utf16"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
@@ -79,18 +78,4 @@ func TestDecodeHeartbeat_WarnsOfAVersionThatIsNoLabel(t *testing.T) {
 		require.NoError(t, DecodeHeartbeat([]byte(sent), &hb))
 		assert.Equal(t, want, hb.Typos, sent)
 	}
-}
-
-func TestWithoutByteOrderMark(t *testing.T) {
-	t.Parallel()
-	const text = `{"instance_id":"ü😀"}`
-	var little, big []byte
-	for _, unit := range utf16.Encode([]rune("\ufeff" + text)) {
-		little = append(little, byte(unit&0xff), byte(unit>>8))
-		big = append(big, byte(unit>>8), byte(unit&0xff))
-	}
-	for _, sent := range [][]byte{[]byte(text), []byte("\ufeff" + text), little, big} {
-		assert.JSONEq(t, text, string(WithoutByteOrderMark(sent)))
-	}
-	assert.Equal(t, little[:5], WithoutByteOrderMark(little[:5]), "half a character is left to the parser")
 }

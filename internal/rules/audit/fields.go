@@ -199,9 +199,6 @@ func credentialFields(c *state.Credential) fields {
 		"created_at": c.CreatedAt, "expires_at": c.ExpiresAt, "secret": redact(c.Fingerprint),
 		"group_patterns": c.GroupPatterns, "claims": c.Claims,
 	}
-	if c.RightsAddUp && c.Kind == "identity" {
-		f["rights_add_up"] = true
-	}
 	if c.BindToPod {
 		f["bind_to_pod"] = true
 	}

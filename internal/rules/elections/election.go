@@ -39,7 +39,6 @@ func (r Rules) Acquire(
 	if old.Active() { // the leader only changes the length of its lease
 		e.Epoch = old.Epoch
 		e.AcquiredAt = old.AcquiredAt
-		e.Grouped = old.Grouped
 		e.Restarted = old.Restarted
 	}
 	d.PutElection(e)
@@ -62,20 +61,6 @@ func MayStart(d *state.Draft, k model.ElectionKey, identity string) bool {
 	restarted.Restarted = true
 	d.PutElection(&restarted)
 	return true
-}
-
-// StoredKey returns the key under which the requested election is stored. Usually that is k. The first version of
-// coordsvc stored some elections in the default group instead. Such an election stays there until its leader resigns or
-// its lease expires.
-func StoredKey(s *state.State, k model.ElectionKey, identity string, epoch uint64) model.ElectionKey {
-	own := s.Elections.Get(state.Name(k.Group, k.Name))
-	old := s.Elections.Get(state.Name(model.DefaultGroup, k.Name))
-	switch {
-	case old == nil, old.Grouped, own.Active() && own.Identity == identity:
-	case old.Active(), old.Identity == identity && old.Epoch == epoch:
-		k.Group = model.DefaultGroup
-	}
-	return k
 }
 
 // CheckHolder returns the election if the given identity leads it with the given epoch. Otherwise it returns an error

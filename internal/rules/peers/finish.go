@@ -15,10 +15,7 @@ func provesFinished(p *state.Peer, n *model.Shutdown, drain *state.Drain) bool {
 	if drain.Unconfirmed && !p.Gone() && len(p.Earlier) > 0 {
 		return false // the notification may be from the previous process
 	}
-	// Older clients have no "finished" field. Treat them as finished if they send a heartbeat without subscriptions,
-	// and then a notification with a drain timeout of 0.
-	emptied := !p.Gone() && len(p.Serves) == 0 && len(p.Drops) > 0 && n.InFlightCount == 0
-	return n.Finished || emptied && n.HasDrainTimeout && n.DrainTimeout == 0
+	return n.Finished
 }
 
 // markFinished records that the process has stopped all its work, so other peers need not wait any longer. It modifies

@@ -52,8 +52,8 @@ func isProgress(s *state.State, x *state.Placement, old, c *state.Checkpoint) bo
 	if step := c.Step(); step != nil {
 		return step.Succeeded > 0
 	}
-	// A step handler of release c0572bf reports no results. It can be recognised by its period, or because its
-	// heartbeat lists the subscription as unproved.
+	// A client without a package may report no results of its steps. Such a step can be recognised by its period, or
+	// because its heartbeat lists the subscription as unproved.
 	owner := s.Peers.LookUp(x.Group, x.Last)
 	isLoop := c.SteppedAt.IsZero() && x.Phase == model.PhaseServing && owner.Placed() &&
 		!slices.Contains(owner.Placement.Unproved, x.Subscription)

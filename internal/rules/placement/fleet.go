@@ -69,7 +69,6 @@ func (r Rules) changeFleet(d *state.Draft, c state.FleetChange) {
 		return
 	}
 	f.ChangedAt = now
-	f.RestlessSince = now
 	f.Relaxed = false
 	if c.BecameAvailable() {
 		if f.GatheringSince.IsZero() && (f.JoinsSince.IsZero() || now.Sub(f.JoinedAt) >= choice.SettleTime) {

@@ -156,8 +156,8 @@ func (o *placementUpdate) overrideMoveReason(end model.RunEnd, detail string) {
 	}
 }
 
-// dropExtraStep discards an operator's request for an extra step if the owner's client is too old to understand it. The
-// step would otherwise run unexpectedly after the next upgrade.
+// dropExtraStep discards an operator's request for an extra step if the owner's client reports no results of its steps.
+// The step would otherwise run unexpectedly under a later owner.
 func (o *placementUpdate) dropExtraStep() {
 	unreported := o.ExtraStep != 0 && o.Phase == model.PhaseServing && o.d.StepOfRun(o.Placement) == nil
 	if unreported && !o.waitsUntil(o.Since.Add(failures.MinHealthyRun), housekeeping) {

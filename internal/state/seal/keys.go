@@ -12,8 +12,7 @@ import (
 	"slices"
 	"strings"
 
-	"golang.org/x/text/encoding/unicode"
-	"golang.org/x/text/transform"
+	"github.com/coordsvc/coordsvc/internal/model/plaintext"
 )
 
 const (
@@ -41,7 +40,7 @@ type key struct {
 // Parse reads a file's content. It skips empty lines and comments, and accepts a byte order mark.
 func Parse(content []byte) (Keys, error) {
 	// Undecodable bytes are rejected below as an invalid key.
-	text, _, _ := transform.Bytes(unicode.BOMOverride(transform.Nop), content)
+	text := plaintext.Decode(content)
 	var k Keys
 	for i, line := range strings.Split(string(text), "\n") {
 		line, _, _ = strings.Cut(line, "#")

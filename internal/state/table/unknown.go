@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"errors"
 	"reflect"
+	"slices"
+	"strings"
 
 	jsonv2 "github.com/go-json-experiment/json"
 	jsonv1 "github.com/go-json-experiment/json/v1"
@@ -71,10 +73,30 @@ func unknownIn(stored, known any) *Unknown {
 			}
 		}
 	}
+	return u.nilIfEmpty()
+}
+
+func (u *Unknown) nilIfEmpty() *Unknown {
 	if len(u.fields)+len(u.within)+len(u.elements) == 0 {
 		return nil
 	}
 	return u
+}
+
+// Without removes the field at a path such as "runs.position", which leads through objects and arrays. It changes u,
+// which may be nil, and returns nil if no field is left.
+func (u *Unknown) Without(path string) *Unknown {
+	if u == nil {
+		return nil
+	}
+	name, below, isNested := strings.Cut(path, ".")
+	if !isNested {
+		delete(u.fields, name)
+	} else if u.within[name].Without(below) == nil {
+		delete(u.within, name)
+	}
+	u.elements = slices.DeleteFunc(u.elements, func(e unknownElement) bool { return e.rest.Without(path) == nil })
+	return u.nilIfEmpty()
 }
 
 // addTo adds the fields to a parsed value in place.

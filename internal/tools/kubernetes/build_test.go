@@ -37,19 +37,27 @@ type choice struct {
 	values     string
 }
 
+// With these values, the chart creates no token file. Kustomize cannot create one.
+const (
+	ownTokens = "auth: {existingSecret: own}"
+	noTokens  = "auth: {insecureNoAuth: true}"
+)
+
 func choices() []choice {
 	return []choice{
-		{"as delivered", []string{"auth-file"}, ""},
-		{"on PostgreSQL", []string{"auth-file", "postgres"}, `postgres: {existingSecret: coordsvc-postgres}`},
-		{"without authentication", []string{"no-auth"}, `auth: {existingSecret: "", insecureNoAuth: true}`},
+		{"as delivered", []string{"auth-file", "defaults"}, "{store: consul, " + ownTokens + "}"},
+		{"on PostgreSQL", []string{"auth-file", "postgres", "defaults"}, "{store: postgres, " + ownTokens + "}"},
+		{"without authentication", []string{"no-auth", "defaults"}, "{store: consul, " + noTokens + "}"},
 		{
 			"with everything",
-			[]string{"auth-file", "consul-token", "service-monitor"},
-			`{consul: {tokenSecret: coordsvc-consul}, serviceMonitor: {enabled: true}}`,
+			[]string{"auth-file", "consul-token", "service-monitor", "defaults"},
+			"{store: consul, consul: {tokenSecret: coordsvc-consul}, serviceMonitor: {enabled: true}, " + ownTokens + "}",
 		},
-		{"without authentication, with a token for Consul", []string{"no-auth", "consul-token"}, `
-auth: {existingSecret: "", insecureNoAuth: true}
-consul: {tokenSecret: coordsvc-consul}`},
+		{
+			"without authentication, with a token for Consul",
+			[]string{"no-auth", "consul-token", "defaults"},
+			"{store: consul, consul: {tokenSecret: coordsvc-consul}, " + noTokens + "}",
+		},
 	}
 }
 
@@ -66,7 +74,7 @@ func each(t *testing.T, test func(*testing.T, objects)) {
 func onPostgres(t *testing.T) bool { t.Helper(); return strings.Contains(t.Name(), "PostgreSQL") }
 
 // overlay is where the overlay is in the copy that the tests build from.
-const overlay = "/overlays/three-replicas"
+const overlay = "/overlays/consul"
 
 // kustomized builds the overlay with these components.
 func kustomized(t *testing.T, components []string) objects {
@@ -179,6 +187,7 @@ func rendered(t *testing.T, in, values string) (map[string]string, error) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	chart.Values["store"] = "consul" // for the tests that are about other values
 	options := common.ReleaseOptions{Name: release, Namespace: in, Revision: 1, IsInstall: true}
 	all, err := util.ToRenderValues(chart, parsed(t, values), options, common.DefaultCapabilities)
 	if err != nil {
@@ -200,7 +209,7 @@ func parsed(t *testing.T, values string) map[string]any {
 // The overlay as it lies there is the first of the choices.
 func TestTheOverlayBuildsFromDisk(t *testing.T) {
 	want := kustomized(t, choices()[0].components)
-	got := build(t, filesys.MakeFsOnDisk(), filepath.Join(deploy, "kustomize", "overlays", "three-replicas"))
+	got := build(t, filesys.MakeFsOnDisk(), filepath.Join(deploy, "kustomize", "overlays", "consul"))
 	if !slices.Equal(got.names, want.names) || len(got.names) != 7 {
 		t.Errorf("from disk %v, in memory %v", got.names, want.names)
 	}
@@ -223,8 +232,8 @@ func TestTheChartRefusesWhatCannotWork(t *testing.T) {
 		"a value that does not exist":       {"replica: 3", "replica"},
 		"no replica":                        {"replicas: 0", "replicas"},
 		"a number in words":                 {"replicas: three", "replicas"},
-		"two ways of authentication":        {"auth: {insecureNoAuth: true}", "auth.insecureNoAuth"},
-		"no way of authentication":          {`auth: {existingSecret: ""}`, "auth.existingSecret"},
+		"no store":                          {`store: ""`, "store: set it to"},
+		"two ways of authentication":        {"auth: {insecureNoAuth: true, existingSecret: own}", "auth.insecureNoAuth"},
 		"a setting that the chart makes":    {`settings: {COORDSVC_LISTEN: ":9"}`, "settings.COORDSVC_LISTEN"},
 		"a secret among the settings":       {"settings: {COORDSVC_AMQP_URL: x}", "settings.COORDSVC_AMQP_URL"},
 		"a setting by its flag":             {"settings: {log-level: debug}", "log-level"},
@@ -240,7 +249,7 @@ func TestTheChartRefusesWhatCannotWork(t *testing.T) {
 		"Consul without an address":         {`consul: {addr: ""}`, "consul.addr"},
 		"a tag that YAML has rounded":       {"image: {tag: 1.10}", "quotes"},
 		"an ingress without a host":         {"ingress: {enabled: true}", "ingress.hosts"},
-		"accounts for another's token file": {"auth: {serviceAccounts: [{namespace: a, name: b, scope: worker}]}", "service_accounts"},
+		"accounts for another's token file": {"auth: {existingSecret: own, serviceAccounts: [{namespace: a, name: b, scope: worker}]}", "service_accounts"},
 	} {
 		if _, err := rendered(t, namespace, wrong.values); err == nil || !strings.Contains(err.Error(), wrong.want) {
 			t.Errorf("%s: %v, want an error that names %s", name, err, wrong.want)

@@ -37,7 +37,7 @@ func TestOnAClusterRenderedManifestsSettle(t *testing.T) {
 func TestOnAClusterFluxUpgradesTheReleasedChart(t *testing.T) {
 	t.Parallel()
 	c, commands := startCluster(t, "kubernetes"), guide(t, "kubernetes")
-	c.run("mkdir released", "tar -xzf "+root(t, "testdata/released/3a8643e/source.tar.gz")+" -C released deploy/helm",
+	c.run("mkdir released", "tar -xzf "+root(t, "testdata/released/19255823/source.tar.gz")+" -C released deploy/helm",
 		strings.Replace(commands[install], "deploy/", "released/deploy/", 1))
 	token := c.token()
 	c.run("helm package deploy/helm/coordsvc --version 0.1.0+0123456789ab",
@@ -54,7 +54,7 @@ func TestOnAClusterFluxUpgradesTheReleasedChart(t *testing.T) {
 
 	c.run("kubectl label namespace default pod-security.kubernetes.io/warn=restricted",
 		"cat >sidecars.yaml <<'END'", blocks(t, "yaml")["Sidecars"], "END",
-		"helm template pinned coordsvc-*.tgz -f sidecars.yaml --set image.tag=v1@sha256:"+strings.Repeat("a", 64)+
+		"helm template pinned coordsvc-*.tgz -f sidecars.yaml --set store=embedded,image.tag=v1@sha256:"+strings.Repeat("a", 64)+
 			" | kubectl create --dry-run=server --warnings-as-errors -f -")
 }
 

@@ -159,9 +159,9 @@ func dataOutlastsAnUpgradeAndAMove(c *cluster, commands map[string]string) {
 	})
 }
 
-// The released chart names every cluster "kubernetes".
+// Without a store, the released chart names every cluster "kubernetes".
 func twoInstallationsDoNotMerge(c *cluster, commands map[string]string) {
-	c.run("mkdir released", "tar -xzf "+root(c.t, "testdata/released/e4b7771/source.tar.gz")+" -C released deploy/helm")
+	c.run("mkdir released", "tar -xzf "+root(c.t, "testdata/released/19255823/source.tar.gz")+" -C released deploy/helm")
 	const values = " --set image.tag=v1,postgres.existingSecret=coordsvc-postgres,auth.existingSecret=,auth.insecureNoAuth=true"
 	in := func(namespace string) string {
 		return strings.NewReplacer("namespace coordsvc", "namespace "+namespace, "-n coordsvc", "-n "+namespace).
@@ -169,18 +169,14 @@ func twoInstallationsDoNotMerge(c *cluster, commands map[string]string) {
 	}
 	c.run(in("first"), "helm install coordsvc released/deploy/helm/coordsvc -n first --wait"+values)
 	const reuse = "helm upgrade coordsvc deploy/helm/coordsvc -n first --reuse-values"
-	revision := func() string {
-		return c.run("kubectl -n first get statefulset coordsvc -o jsonpath='{.metadata.generation}'")
-	}
-	before := revision()
-	c.run(reuse)
-	assert.Equal(c.t, before, revision(), "without a store, the chart changes no pod")
+	c.refuses(reuse, "store: set it to")
 	c.refuses(reuse+" --set store=postgres", "set clusterName=kubernetes")
 	c.refuses(reuse+" --set store=postgres,fullnameOverride=other", "set clusterName=kubernetes")
 	c.run(reuse+" --set store=postgres,clusterName=kubernetes,podSecurityContext.fsGroup=1,securityContext.runAsUser=1",
 		"kubectl -n first rollout status statefulset/coordsvc")
 
-	c.run(in("second"), "helm install coordsvc deploy/helm/coordsvc -n second"+values)
+	c.run(in("second"), "helm install coordsvc deploy/helm/coordsvc -n second"+values+
+		",store=postgres,clusterName=kubernetes")
 	ready := func(namespace string) string {
 		return c.run("kubectl -n " + namespace + " get statefulset coordsvc -o jsonpath='{.status.readyReplicas}'")
 	}

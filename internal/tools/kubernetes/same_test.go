@@ -15,31 +15,29 @@ func TestBothFormsMakeTheSame(t *testing.T) {
 	for _, c := range choices() {
 		same(t, c.name, kustomized(t, c.components), restricted(t, c.values))
 	}
-	for _, store := range []string{"embedded", "kubernetes", "postgres", "consul"} {
-		// Only the chart can create a token file.
-		a, b := build(t, inMemory(t), "/overlays/"+store), restricted(t, "auth: {existingSecret: own}\nstore: "+store)
-		for _, v := range b.sets[0].Spec.Template.Spec.Volumes {
-			if v.Name == "auth" {
-				v.Secret.SecretName = "coordsvc-auth"
-			}
-		}
-		// Kustomize knows the namespace only in the pod.
-		set, c := one(t, &a)
-		a.configs[0].Data["COORDSVC_CLUSTER"] = environment(t, &a, set.Spec.Template, &c, nil)["COORDSVC_CLUSTER"]
-		set.Spec.Template.Spec.Containers[0].Env = slices.DeleteFunc(c.Env, func(e core.EnvVar) bool {
-			return e.Name == "COORDSVC_CLUSTER"
-		})
-		b.sets[0].Spec.Template.Spec.Containers[0].Image = "coordsvc" // the user's overlay names it
-		same(t, store, a, b)
+	for _, store := range []string{"embedded", "kubernetes"} {
+		same(t, store, build(t, inMemory(t), "/overlays/"+store), restricted(t, ownTokens+"\nstore: "+store))
 	}
-	same(t, "on OpenShift", kustomized(t, []string{"auth-file", "openshift", "open-egress"}),
-		templated(t, "podSecurityContext: {runAsUser: null, runAsGroup: null, fsGroup: null}"))
-	same(t, "no-auth on top of auth-file", kustomized(t, []string{"auth-file", "no-auth"}),
-		restricted(t, `auth: {existingSecret: "", insecureNoAuth: true}`))
+	same(t, "on OpenShift", kustomized(t, []string{"auth-file", "defaults", "openshift", "open-egress"}),
+		templated(t, ownTokens+"\npodSecurityContext: {runAsUser: null, runAsGroup: null, fsGroup: null}"))
+	same(t, "no-auth on top of auth-file", kustomized(t, []string{"auth-file", "no-auth", "defaults"}),
+		restricted(t, noTokens))
 }
 
 func same(t *testing.T, name string, a, b objects) {
 	t.Helper()
+	for _, v := range b.sets[0].Spec.Template.Spec.Volumes {
+		if v.Name == "auth" {
+			v.Secret.SecretName = "coordsvc-auth"
+		}
+	}
+	// Kustomize knows the namespace only in the pod.
+	set, c := one(t, &a)
+	a.configs[0].Data["COORDSVC_CLUSTER"] = environment(t, &a, set.Spec.Template, &c, nil)["COORDSVC_CLUSTER"]
+	set.Spec.Template.Spec.Containers[0].Env = slices.DeleteFunc(c.Env, func(e core.EnvVar) bool {
+		return e.Name == "COORDSVC_CLUSTER"
+	})
+	b.sets[0].Spec.Template.Spec.Containers[0].Image = "coordsvc" // the user's overlay names it
 	a.normalise()
 	b.normalise()
 	if !slices.Equal(a.names, b.names) {

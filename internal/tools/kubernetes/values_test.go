@@ -10,11 +10,9 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestTheClustersNameFollowsTheStore(t *testing.T) {
+func TestTheClustersNameIsThatOfTheRelease(t *testing.T) {
 	for values, want := range map[string]string{
-		"":                               "kubernetes",
-		"postgres: {existingSecret: db}": "kubernetes",
-		"store: postgres":                "coordsvc.coordsvc",
+		"store: postgres": "coordsvc.coordsvc",
 		"{store: postgres, clusterName: kubernetes}":            "kubernetes",
 		"{store: postgres, settings: {COORDSVC_CLUSTER: shop}}": "shop",
 		"clusterName: shop": "shop",
@@ -23,9 +21,9 @@ func TestTheClustersNameFollowsTheStore(t *testing.T) {
 	}
 }
 
-func TestTheChartCreatesATokenFileOnlyWithAStore(t *testing.T) {
+func TestTheChartCreatesATokenFileUnlessThereIsOne(t *testing.T) {
 	for _, values := range []string{
-		"", "{store: embedded, auth: {existingSecret: own}}", "{store: embedded, auth: {insecureNoAuth: true}}",
+		"{store: embedded, auth: {existingSecret: own}}", "{store: embedded, auth: {insecureNoAuth: true}}",
 	} {
 		assert.Empty(t, templated(t, values).secrets, values)
 	}
@@ -104,7 +102,7 @@ func TestThePolicyRestrictsEgressOnlyOnRequest(t *testing.T) {
 	defaults, err := os.ReadFile(filepath.Join(deploy, "helm", "coordsvc", "values.yaml"))
 	require.NoError(t, err)
 	for _, values := range []string{
-		"", "store: postgres", string(defaults), "networkPolicy: {apiFrom: [podSelector: {}]}",
+		"", "store: postgres", strings.Replace(string(defaults), `store: ""`, "store: consul", 1), "networkPolicy: {apiFrom: [podSelector: {}]}",
 	} {
 		policy := templated(t, values).policies[0].Spec
 		assert.Len(t, policy.PolicyTypes, 1, values)

@@ -1,7 +1,6 @@
 package certs
 
 import (
-	"bytes"
 	"cmp"
 	"crypto/tls"
 	"crypto/x509"
@@ -9,6 +8,8 @@ import (
 	"net/http"
 	"os"
 	"sync"
+
+	"github.com/coordsvc/coordsvc/internal/model/plaintext"
 )
 
 // Authorities holds the certificates of a CA file, and reloads them when the file changes. A nil pointer stands for the
@@ -47,7 +48,7 @@ func (a *Authorities) refresh() error {
 		return err
 	}
 	pool := x509.NewCertPool()
-	if !pool.AppendCertsFromPEM(bytes.TrimPrefix(text, []byte("\ufeff"))) {
+	if !pool.AppendCertsFromPEM(plaintext.Decode(text)) {
 		return fmt.Errorf("%s holds no PEM certificate", a.file)
 	}
 	a.seen = now

@@ -9,6 +9,8 @@ import (
 	"os"
 	"sync"
 	"time"
+
+	"github.com/coordsvc/coordsvc/internal/model/plaintext"
 )
 
 // pollEvery is the minimum time between two checks of the files for a change. A check happens only at a new connection.
@@ -112,7 +114,7 @@ func (p *Pair) read() error {
 	if bytes.Equal(text, p.text) {
 		return nil
 	}
-	pair, err := tls.X509KeyPair(cert, key)
+	pair, err := tls.X509KeyPair(plaintext.Decode(cert), plaintext.Decode(key))
 	if err != nil {
 		return fmt.Errorf("tls-cert-file and tls-key-file: %s and %s are no PEM certificate with its key: %w",
 			p.certFile, p.keyFile, err)

@@ -10,6 +10,8 @@ import (
 	"net"
 	"os"
 	"time"
+
+	"github.com/coordsvc/coordsvc/internal/model/plaintext"
 )
 
 // Dial opens a TLS connection. It has the signature of http.Transport.DialTLSContext.
@@ -28,7 +30,7 @@ func DialerForCertificate(certFile string, roots *Authorities) (Dial, error) {
 	if err != nil {
 		return nil, err
 	}
-	block, _ := pem.Decode(text)
+	block, _ := pem.Decode(plaintext.Decode(text))
 	if block == nil {
 		return nil, fmt.Errorf("%s holds no PEM certificate", certFile)
 	}

@@ -3,9 +3,7 @@
 package browser
 
 import (
-	"io"
 	"net/http"
-	"net/http/httptest"
 	"strings"
 	"testing"
 
@@ -85,26 +83,6 @@ func TestLocalTimeIsRemembered(t *testing.T) {
 	b.until(`location.search === "?time=local"`)
 	eval[string](b, `location.href = "/drains"`)
 	b.until(`location.href.endsWith("/drains?time=local")`)
-}
-
-// During an upgrade a new replica serves the script, and an older leader serves the page, which has no source.
-func TestAnOlderLeadersPageReloadsItself(t *testing.T) {
-	t.Parallel()
-	s := startService(t)
-	g := openGate(t, s)
-	b := openTab(t)
-	older := func(w http.ResponseWriter, r *http.Request, pass http.HandlerFunc) {
-		page := httptest.NewRecorder()
-		r.Header.Set("Accept-Encoding", "identity")
-		pass(page, r)
-		w.Header().Set("Content-Type", page.Header().Get("Content-Type"))
-		_, _ = io.WriteString(w, strings.Replace(page.Body.String(), `data-src="/elections"`, "", 1))
-	}
-	g.meet.Store(&older)
-	b.open(g.URL + "/elections")
-	b.until(connection + ` === "Every 15 s"`)
-	g.meet.Store(nil)
-	b.until(live)
 }
 
 func TestAFailedRenderIsNamed(t *testing.T) {

@@ -83,7 +83,7 @@ func TestEveryClientsDailyStepKeepsItsTimeThroughAnUpgradeAndARollback(t *testin
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			flags := []string{briefly, "--data-dir", inMemory(t)}
-			server, stop := serveWith(t, program.Fourth.Coordsvc(t), flags...)
+			server, stop := serveWith(t, program.BaselineCoordsvc(t), flags...)
 			flags = append(flags, "--listen", strings.TrimPrefix(server, "http://"))
 			f := &fleet{t: t, server: server}
 			var w output
@@ -96,7 +96,7 @@ func TestEveryClientsDailyStepKeepsItsTimeThroughAnUpgradeAndARollback(t *testin
 				f.awaitDue(24 * time.Hour)
 				assert.False(t, f.placement("s").Step.NotRunYet)
 				stop()
-				_, stop = serveWith(t, program.Fourth.Coordsvc(t), flags...)
+				_, stop = serveWith(t, program.BaselineCoordsvc(t), flags...)
 			}
 			assert.Equal(t, []string{"from 0"}, w.startedFrom())
 		})

@@ -7,7 +7,6 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -73,50 +72,6 @@ func TestEveryClientRetriesAStepTwiceInPlaceAndForEverWithoutTheService(t *testi
 			soon(t, "it tries a fourth time", func() bool { return len(sinceSuccess()) >= 4 })
 			require.NoError(t, os.WriteFile(needed, nil, 0o600))
 			soon(t, "it resumes", func() bool { return len(sinceSuccess()) <= 1 })
-		})
-	}
-}
-
-func TestEveryClientsStepWaitsUnderAReleasedLeaderWhichKeepsItsCheckpoint(t *testing.T) {
-	t.Parallel()
-	for name, command := range ourClients {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			flags := []string{briefly, "--data-dir", inMemory(t)}
-			server, stop := serveWith(t, program.Current(t), flags...)
-			flags = append(flags, "--listen", strings.TrimPrefix(server, "http://"))
-			f := &fleet{t: t, server: server}
-			f.call("PUT", "/v1/workloads/default/checkpoints/s", `{"value":41}`, new(any))
-			stop()
-
-			_, stop = serveWith(t, program.Third.Coordsvc(t), flags...)
-			var w output
-			w.run(t, command(t, "stepping"), "COORDSVC_SERVER="+server, "COORDSVC_WORKER_STOP_SECONDS=0")
-			soon(t, "it says why it waits", func() bool { return strings.Contains(w.all(), "upgrade the service") })
-			soon(t, "it does not count as served", func() bool {
-				var s struct{ Phase string }
-				f.call("GET", "/v1/workloads/default/subscriptions/s", "", &s)
-				return s.Phase == "starting"
-			})
-			assert.NotContains(t, w.all(), "coordsvc-check")
-			stop()
-
-			_, stop = serveWith(t, program.Current(t), flags...)
-			from := func() int { n, _ := strconv.Atoi(w.last(`from s (\d+)`)); return n }
-			soon(t, "it steps", func() bool { return from() > 0 })
-			assert.Contains(t, w.all(), "from s 41\n")
-			stop()
-
-			// The running step goes on, and its saves must not hold up its stop.
-			serveWith(t, program.Third.Coordsvc(t), flags...)
-			before := from()
-			soon(t, "it steps on", func() bool { return from() > before })
-			f.call("POST", "/v1/workloads/default/subscriptions/s/pause", `{"reason":"r"}`, new(any))
-			soon(t, "it stops", func() bool {
-				var s struct{ Phase string }
-				f.call("GET", "/v1/workloads/default/subscriptions/s", "", &s)
-				return s.Phase == "free"
-			})
 		})
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/coordsvc/coordsvc/test/breaks"
 	"github.com/coordsvc/coordsvc/test/program"
 )
 
@@ -68,11 +69,8 @@ func isAsLoose(keyword string, released, current any) bool {
 
 func TestCompatChartAcceptsEveryReleasedValue(t *testing.T) {
 	t.Parallel()
-	program.EachBaseline(t, func(t *testing.T, release program.Release) {
-		released, current := versions(t, release, chart+"values.schema.json")
-		assert.Empty(t, stricter("", parse(t, released), parse(t, current)))
-	})
-	released := read(t, program.Second.Source(t, chart+"values.schema.json"))
+	released, current := versions(t, chart+"values.schema.json")
+	breaks.Check(t, stricter("", parse(t, released), parse(t, current)))
 
 	for _, c := range []struct {
 		old, replacement string
@@ -81,9 +79,9 @@ func TestCompatChartAcceptsEveryReleasedValue(t *testing.T) {
 		{`"serverName"`, `"name"`, []string{"/tls/serverName"}},
 		{`"required": ["repository"]`, `"required": ["repository", "digest"]`, []string{"/image/required"}},
 		{`"IfNotPresent", "Never"`, `"Never"`, []string{"/image/pullPolicy/enum"}},
-		{`"tag": {"type": "string"`, `"tag": {"type": "string", "minLength": 1`, []string{"/image/tag/minLength"}},
-		{`"tag": {"type": "string"`, `"tag": {"enum": ["1"]`, []string{"/image/tag/enum"}},
-		{`"tag": {"type": "string"`, `"digest": {}, "tag": {"type": "string"`, nil},
+		{`"tag": {`, `"tag": {"minLength": 1, `, []string{"/image/tag/minLength"}},
+		{`"tag": {`, `"tag": {"enum": ["1"], `, []string{"/image/tag/enum"}},
+		{`"tag": {`, `"mirror": {}, "tag": {`, nil},
 		{`"IfNotPresent", "Never"`, `"IfNotPresent", "Never", "Rarely"`, nil},
 		{`"replicas": {"type": "integer", "minimum": 1`, `"replicas": {"title": "Pods", "minimum": 0`, nil},
 		{`"global": {`, `"global": {"properties": {"zone": {"type": "string"}}, `, []string{"/global/properties"}},
@@ -107,36 +105,32 @@ func otherDefaults(at string, released, current any) (places []string) {
 
 func TestCompatChartKeepsItsDefaults(t *testing.T) {
 	t.Parallel()
-	program.EachBaseline(t, func(t *testing.T, release program.Release) {
-		released, current := versions(t, release, chart+"values.yaml")
-		assert.Empty(t, otherDefaults("", parseYAML(t, released), parseYAML(t, current)))
-		for _, c := range []struct{ old, replacement, want string }{
-			{"replicas: 3", "replicas: 1", "/replicas"},
-			{"nodeSelector: {}", "nodeSelector: {pool: a}", "/nodeSelector"},
-			{"tolerations: []", "tolerations: [{key: a}]", "/tolerations"},
-		} {
-			other := changed(t, released, c.old, c.replacement)
-			assert.Equal(t, []string{c.want}, otherDefaults("", parseYAML(t, released), parseYAML(t, other)))
-		}
-	})
+	released, current := versions(t, chart+"values.yaml")
+	breaks.Check(t, otherDefaults("", parseYAML(t, released), parseYAML(t, current)))
+	for _, c := range []struct{ old, replacement, want string }{
+		{"replicas: 3", "replicas: 1", "/replicas"},
+		{"nodeSelector: {}", "nodeSelector: {pool: a}", "/nodeSelector"},
+		{"tolerations: []", "tolerations: [{key: a}]", "/tolerations"},
+	} {
+		other := changed(t, released, c.old, c.replacement)
+		assert.Equal(t, []string{c.want}, otherDefaults("", parseYAML(t, released), parseYAML(t, other)))
+	}
 }
 
 func TestCompatChartUsesEveryReleasedValue(t *testing.T) {
 	t.Parallel()
-	program.EachBaseline(t, func(t *testing.T, release program.Release) {
-		used := func(dir string) []string {
-			templates, err := filepath.Glob(dir + "/templates/*.*l") // .yaml and .tpl, but not the notes
-			require.NoError(t, err)
-			var text strings.Builder
-			for _, file := range templates {
-				text.WriteString(read(t, file))
-			}
-			// Inside `with`, a template names a value without its path.
-			value := regexp.MustCompile(`(\.Values|\$\w+)(\.\w+)+|\B\.[a-z]\w+`)
-			return value.FindAllString(strings.NewReplacer("(", " ", ")", "").Replace(text.String()), -1)
+	used := func(dir string) []string {
+		templates, err := filepath.Glob(dir + "/templates/*.*l") // .yaml and .tpl, but not the notes
+		require.NoError(t, err)
+		var text strings.Builder
+		for _, file := range templates {
+			text.WriteString(read(t, file))
 		}
-		released := used(release.Source(t, chart))
-		require.Subset(t, released, []string{".Values.postgres.existingSecret", ".apiFrom"})
-		assert.Subset(t, used(program.Path(t, chart)), released)
-	})
+		// Inside `with`, a template names a value without its path.
+		value := regexp.MustCompile(`(\.Values|\$\w+)(\.\w+)+|\B\.[a-z]\w+`)
+		return value.FindAllString(strings.NewReplacer("(", " ", ")", "").Replace(text.String()), -1)
+	}
+	released := used(program.BaselineSource(t, chart))
+	require.Subset(t, released, []string{".Values.postgres.existingSecret", ".apiFrom"})
+	breaks.Check(t, breaks.Lost(released, used(program.Path(t, chart))))
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/coordsvc/coordsvc/test/breaks"
 	"github.com/coordsvc/coordsvc/test/program"
 )
 
@@ -23,63 +24,42 @@ const eventSchema = "internal/webhook/schema/event.schema.json"
 
 func TestCompatHTTPContract(t *testing.T) {
 	t.Parallel()
-	program.EachBaseline(t, func(t *testing.T, release program.Release) {
-		oasdiff, released := program.Built(t, "oasdiff"), withValidNulls(t, release.Source(t, "openapi.yaml"))
-		breaks := func(contract string) string {
-			file := filepath.Join(t.TempDir(), "openapi.yaml")
-			require.NoError(t, os.WriteFile(file, []byte(contract), 0o600))
-			return strings.TrimSpace(run(t, ".", oasdiff, "breaking", "--format", "json", "--flatten-params",
-				"--severity-levels", "testdata/severity.txt", released, file))
+	oasdiff, released := program.Built(t, "oasdiff"), program.BaselineSource(t, "openapi.yaml")
+	differences := func(contract string) (lines []string) {
+		file := filepath.Join(t.TempDir(), "openapi.yaml")
+		require.NoError(t, os.WriteFile(file, []byte(contract), 0o600))
+		var found []struct{ Operation, Path, Text string }
+		report := run(t, ".", oasdiff, "breaking", "--format", "json", "--flatten-params",
+			"--severity-levels", "testdata/severity.txt", released, file)
+		require.NoError(t, json.Unmarshal([]byte(report), &found))
+		for _, one := range found {
+			lines = append(lines, one.Operation+" "+one.Path+": "+one.Text)
 		}
-		current := read(t, program.Path(t, "openapi.yaml"))
-		assert.Equal(t, "[]", breaks(current))
-
-		broken := changed(t, current, "load_factor", "load")
-		broken = changed(t, broken, "enum: [open, held,", "enum: [open, novel, held,")
-		broken = changed(t, broken, "anyOf: [{$ref: '#/components/schemas/Claim'}", "anyOf: [{type: string}")
-		broken = changed(t, broken, "enum: [graceful,", "enum: [graceful, abrupt,")
-		found := breaks(broken)
-		assert.Contains(t, found, "`claim`", "the check detects another type in a nullable field")
-		assert.Regexp(t, "`abrupt`[^}]*intent/anyOf", found, "the check looks into a nullable field")
-		assert.Contains(t, found, "load_factor", "the check detects a renamed field")
-		assert.Contains(t, found, "novel", "the check detects a new value in a closed list")
-	})
-}
-
-// withValidNulls returns a copy of a released contract in which "this reference or null" is spelled as it is today.
-// Releases put nullable beside allOf, which does not allow the null that they sent, and oasdiff cannot compare the
-// schemas inside an allOf with those inside an anyOf.
-func withValidNulls(t *testing.T, file string) string {
-	t.Helper()
-	contract := parseYAML(t, read(t, file))
-	null := map[string]any{"type": "object", "nullable": true, "enum": []any{nil}}
-	for _, schema := range lookUp(contract, "components", "schemas").(map[string]any) {
-		properties, _ := lookUp(schema, "properties").(map[string]any)
-		for name, property := range properties {
-			nullable, _ := lookUp(property, "nullable").(bool)
-			if all, _ := lookUp(property, "allOf").([]any); len(all) == 1 && nullable {
-				properties[name] = map[string]any{"anyOf": []any{all[0], null}}
-			}
-		}
+		return lines
 	}
-	text, err := json.Marshal(contract)
-	require.NoError(t, err)
-	file = filepath.Join(t.TempDir(), "released.json")
-	require.NoError(t, os.WriteFile(file, text, 0o600))
-	return file
+	current := read(t, program.Path(t, "openapi.yaml"))
+	breaks.Check(t, differences(current))
+
+	broken := changed(t, current, "load_factor", "load")
+	broken = changed(t, broken, "enum: [open, held,", "enum: [open, novel, held,")
+	broken = changed(t, broken, "anyOf: [{$ref: '#/components/schemas/Claim'}", "anyOf: [{type: string}")
+	broken = changed(t, broken, "enum: [graceful,", "enum: [graceful, abrupt,")
+	found := strings.Join(differences(broken), "\n")
+	assert.Contains(t, found, "`claim`", "the check detects another type in a nullable field")
+	assert.Regexp(t, "`abrupt`.*intent/anyOf", found, "the check looks into a nullable field")
+	assert.Contains(t, found, "load_factor", "the check detects a renamed field")
+	assert.Contains(t, found, "novel", "the check detects a new value in a closed list")
 }
 
 func TestCompatEventSchema(t *testing.T) {
 	t.Parallel()
-	program.EachBaseline(t, func(t *testing.T, release program.Release) {
-		prose := regexp.MustCompile(`"description": ".*"`)
-		schema := func(text string) any { return parse(t, prose.ReplaceAllString(text, `"description": ""`)) }
-		released, current := versions(t, release, eventSchema)
-		assert.Empty(t, missing("", schema(released), schema(current)))
-		for _, name := range []string{"peer.stale", "uncovered"} {
-			assert.NotEmpty(t, missing("", schema(released), schema(changed(t, current, name, "renamed"))), name)
-		}
-	})
+	prose := regexp.MustCompile(`"description": ".*"`)
+	schema := func(text string) any { return parse(t, prose.ReplaceAllString(text, `"description": ""`)) }
+	released, current := versions(t, eventSchema)
+	breaks.Check(t, missing("", schema(released), schema(current)))
+	for _, name := range []string{"peer.stale", "uncovered"} {
+		assert.NotEmpty(t, missing("", schema(released), schema(changed(t, current, name, "renamed"))), name)
+	}
 }
 
 // closedLists collects the enumerations that a part of a document has, or refers to.
@@ -141,43 +121,41 @@ func closedListsOf(document any, parts ...any) []string {
 }
 
 // A generated client rejects a value that its enumeration lacks. So a list in an answer or event can never grow, and a
-// new one would be a promise that nothing is ever added.
+// new one would be a promise that nothing is ever added. Use a string without enum, and describe its values.
 func TestCompatClosedListsNeitherGrowNorAppear(t *testing.T) {
 	t.Parallel()
-	program.EachBaseline(t, func(t *testing.T, release program.Release) {
-		inAnswers := func(text string) []string {
-			contract := parseYAML(t, text)
-			var answers []any
-			for _, calls := range lookUp(contract, "paths").(map[string]any) {
-				for _, call := range calls.(map[string]any) {
-					answers = append(answers, lookUp(call, "responses"))
-				}
+	inAnswers := func(text string) []string {
+		contract := parseYAML(t, text)
+		var answers []any
+		for _, calls := range lookUp(contract, "paths").(map[string]any) {
+			for _, call := range calls.(map[string]any) {
+				answers = append(answers, lookUp(call, "responses"))
 			}
-			return closedListsOf(contract, answers, lookUp(contract, "webhooks"))
 		}
-		inEvents := func(text string) []string {
-			schema := parse(t, text)
-			return closedListsOf(schema, schema)
-		}
-		const advice = "use a string without enum, and name its values in the description; see docs/compatibility.md"
-		released, contract := versions(t, release, "openapi.yaml")
-		assert.Equal(t, inAnswers(released), inAnswers(contract), advice)
-		released, schema := versions(t, release, eventSchema)
-		assert.Equal(t, inEvents(released), inEvents(schema), advice)
+		return closedListsOf(contract, answers, lookUp(contract, "webhooks"))
+	}
+	inEvents := func(text string) []string {
+		schema := parse(t, text)
+		return closedListsOf(schema, schema)
+	}
+	releasedContract, contract := versions(t, "openapi.yaml")
+	releasedSchema, schema := versions(t, eventSchema)
+	released := slices.Concat(inAnswers(releasedContract), inEvents(releasedSchema))
+	current := slices.Concat(inAnswers(contract), inEvents(schema))
+	breaks.Check(t, slices.Concat(breaks.Lost(released, current), breaks.Lost(current, released)))
 
-		for name, c := range map[string]struct {
-			lists                  func(string) []string
-			text, old, replacement string
-			breaks                 bool
-		}{
-			"a value in an answer":  {inAnswers, contract, "enum: [served,", "enum: [served, novel,", true},
-			"a list in an answer":   {inAnswers, contract, "stalled: {type: boolean", "stalled: {enum: [novel]", true},
-			"a value in a request":  {inAnswers, contract, "enum: [newest,", "enum: [newest, novel,", false},
-			"constants in an event": {inEvents, schema, `"minLength": 1`, `"oneOf": [{"const": "novel"}]`, true},
-			"a value in an event":   {inEvents, schema, `"dropped",`, `"dropped", "novel",`, true},
-		} {
-			found := strings.Join(c.lists(changed(t, c.text, c.old, c.replacement)), " ")
-			assert.Equal(t, c.breaks, strings.Contains(found, "novel"), name)
-		}
-	})
+	for name, c := range map[string]struct {
+		lists                  func(string) []string
+		text, old, replacement string
+		breaks                 bool
+	}{
+		"a value in an answer":  {inAnswers, contract, "enum: [served,", "enum: [served, novel,", true},
+		"a list in an answer":   {inAnswers, contract, "stalled: {type: boolean", "stalled: {enum: [novel]", true},
+		"a value in a request":  {inAnswers, contract, "enum: [newest,", "enum: [newest, novel,", false},
+		"constants in an event": {inEvents, schema, `"minLength": 1`, `"oneOf": [{"const": "novel"}]`, true},
+		"a value in an event":   {inEvents, schema, `"dropped",`, `"dropped", "novel",`, true},
+	} {
+		found := strings.Join(c.lists(changed(t, c.text, c.old, c.replacement)), " ")
+		assert.Equal(t, c.breaks, strings.Contains(found, "novel"), name)
+	}
 }

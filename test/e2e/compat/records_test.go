@@ -19,6 +19,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/state"
 	"github.com/coordsvc/coordsvc/internal/state/seal"
+	"github.com/coordsvc/coordsvc/test/breaks"
 	"github.com/coordsvc/coordsvc/test/program"
 )
 
@@ -38,7 +39,7 @@ func encode[R any](t *testing.T, all map[string]any, family string, records iter
 
 func TestCompatRecordsLoadWithEveryField(t *testing.T) {
 	t.Parallel()
-	program.EachSince(t, program.Oldest, checkRecords)
+	program.EachSince(t, program.Format1, checkRecords)
 }
 
 func checkRecords(t *testing.T, release program.Release) {
@@ -49,7 +50,7 @@ func checkRecords(t *testing.T, release program.Release) {
 	require.NoError(t, err)
 	defer unpacker.Close()
 	var keys seal.Keys
-	if release.AtLeast(program.Third) {
+	if release.AtLeast(program.Format3) {
 		keys, err = seal.Parse([]byte(read(t, release.Recorded(t, "secret-key"))))
 		require.NoError(t, err)
 	}
@@ -65,7 +66,7 @@ func checkRecords(t *testing.T, release program.Release) {
 				value, err = unpacker.DecodeAll(value, nil)
 				require.NoError(t, err)
 			}
-			released[key] = parse(t, string(value))
+			released[key] = withoutRetired(key, parse(t, string(value)))
 		}
 	}
 	s, current := state.New(), map[string]any{}
@@ -107,28 +108,65 @@ func checkRecords(t *testing.T, release program.Release) {
 	encode(t, current, "secret/watched-rollout", s.WatchedRollouts.All())
 	encode(t, current, "secret/watched-versions", s.WatchedVersions.All())
 	encode(t, current, "secret/rollout-log", s.RolloutLogs.All())
+	encode(t, current, "secret/suspension", s.Suspensions.All())
+	encode(t, current, "secret/store-alarm", s.StoreAlarms.All())
 	require.Greater(t, len(released), 20)
 	assert.Empty(t, missing("", released, current))
+}
+
+// withoutRetired removes the fields that a loaded record does not have any more.
+func withoutRetired(key string, record any) any {
+	parts := strings.Split(key, "/")
+	for _, path := range state.RetiredFields(parts[0] + "/" + parts[1]) {
+		remove(record, strings.Split(path, "."))
+	}
+	if fields, is := record.(map[string]any); is && fields["losses"] != nil { // they move to bad_runs
+		if fields["bad_runs"] == nil {
+			fields["bad_runs"] = fields["losses"]
+		}
+		delete(fields, "losses")
+	}
+	return record
+}
+
+func remove(value any, path []string) {
+	switch value := value.(type) {
+	case []any:
+		for _, element := range value {
+			remove(element, path)
+		}
+	case map[string]any:
+		if len(path) == 1 {
+			delete(value, path[0])
+		} else {
+			remove(value[path[0]], path[1:])
+		}
+	}
 }
 
 // The recorded stores do not have every field.
 func TestCompatRecordsKeepEveryFieldAndItsType(t *testing.T) {
 	t.Parallel()
-	program.EachBaseline(t, func(t *testing.T, release program.Release) {
-		source, err := filepath.Abs("testdata/fields/main.go")
+	source, err := filepath.Abs("testdata/fields/main.go")
+	require.NoError(t, err)
+	fields := func(module string) []string {
+		// The overlay puts the program into the module, where it may import internal packages.
+		overlay := filepath.Join(t.TempDir(), "overlay.json")
+		text, err := json.Marshal(map[string]any{"Replace": map[string]string{module + "/fields/main.go": source}})
 		require.NoError(t, err)
-		fields := func(module string) []string {
-			// The overlay puts the program into the module, where it may import internal packages.
-			overlay := filepath.Join(t.TempDir(), "overlay.json")
-			text, err := json.Marshal(map[string]any{"Replace": map[string]string{module + "/fields/main.go": source}})
-			require.NoError(t, err)
-			require.NoError(t, os.WriteFile(overlay, text, 0o600))
-			return strings.Split(run(t, module, "go", "run", "-overlay", overlay, "fields/main.go"), "\n")
-		}
-		released, current := fields(release.Source(t, ".")), fields(program.Path(t, "."))
-		require.Subset(t, released, []string{"webhook.headers{} string", "secret/placement.not_before string"})
-		assert.Empty(t, slices.DeleteFunc(released, func(field string) bool { return slices.Contains(current, field) }))
-	})
+		require.NoError(t, os.WriteFile(overlay, text, 0o600))
+		return strings.Split(run(t, module, "go", "run", "-overlay", overlay, "fields/main.go"), "\n")
+	}
+	released, current := fields(program.BaselineSource(t, ".")), fields(program.Path(t, "."))
+	require.Subset(t, released, []string{"webhook.headers{} string", "secret/placement.not_before string"})
+	assert.Empty(t, slices.DeleteFunc(breaks.Lost(released, current), isRetired))
+}
+
+// isRetired takes a line such as "secret/placement.bad_runs[].position int".
+func isRetired(field string) bool {
+	field, _, _ = strings.Cut(strings.ReplaceAll(field, "[]", ""), " ")
+	family, path, _ := strings.Cut(field, ".")
+	return slices.Contains(state.RetiredFields(family), strings.Replace(path, "losses.", "bad_runs.", 1))
 }
 
 func TestCompatReleaseKnowsEveryRecordFamily(t *testing.T) {
@@ -146,6 +184,6 @@ func TestCompatReleaseKnowsEveryRecordFamily(t *testing.T) {
 		return all
 	}
 	const dir = "internal/state"
-	assert.ElementsMatch(t, families(program.Oldest.Source(t, dir)), families(program.Path(t, dir)),
-		"a released replica cannot lead with a record of a new family; see docs/compatibility.md")
+	assert.ElementsMatch(t, families(program.BaselineSource(t, dir)), families(program.Path(t, dir)),
+		"a released replica cannot lead with a record of a new family; see CONTRIBUTING.md")
 }

@@ -19,7 +19,6 @@ MAX_BYTES = 1 << 10
 GATHERED, AT_ONCE = 1.0, 0.02
 # For an ordinary success. It is GATHERED, unless the service asks a busy worker for more.
 ROUTINE = 3.0
-TOO_OLD = "this version of coordsvc keeps no checkpoints; upgrade the service"
 
 
 def encode(value: Any) -> str:
@@ -120,14 +119,14 @@ class Checkpoint:
         self._wake()
         return stored
 
-    def message(self, name: str, with_step: bool) -> Json:
+    def message(self, name: str) -> Json:
         with self._lock:
             message: Json = {"subscription": name, "fencing_token": self.token, "sequence": self._sequence}
             if self._has_saved:
                 message["json"] = self.text
             if self._has_stepped and self.stepped_at is not None:
                 message["step_age_seconds"] = clock() - self.stepped_at
-            if with_step and self.step.begun:
+            if self.step.begun:
                 message["step"] = self.step.report()
         return message
 

@@ -1,7 +1,8 @@
 """What the reads of `share.checkpoint` return within one step.
 
-Version c0572bf returned a copy for each read, and version 523d3a9 one object for all reads. To serve the steps of both,
-a read returns a new copy until the step has changed one. From then on, it returns the value with all changes.
+Some steps read it twice to get an old and a new value, and others change it in place and return another read. To make
+both right, a read returns a new copy until the step has changed one. From then on, it returns the value with all
+changes.
 """
 
 import functools

@@ -5,8 +5,8 @@ import math
 from collections.abc import Callable, Container
 from functools import partial
 
-from ._checkpoint import AT_ONCE, GATHERED, ROUTINE, TOO_OLD, Checkpoint
-from ._member import Answer, Member, log
+from ._checkpoint import AT_ONCE, GATHERED, ROUTINE, Checkpoint
+from ._member import Answer, Member
 from ._service import Json
 from ._step_record import FirstSteps
 from ._threads import clock
@@ -23,9 +23,7 @@ class Outbox:
     """Sends the checkpoints of a worker's grants until the service has answered them, on the worker's thread."""
 
     def __init__(self, running: Container[str], member: Member) -> None:
-        self.takes_results = False  # the leader has the call for results, and knows steps
         self.receipt_at = -math.inf
-        self.ignored = False  # the service was rolled back to a version without checkpoints
         self.follows = 0  # the revision of the worker's list
         self.firsts = FirstSteps()
         self._running, self._member = running, member
@@ -43,20 +41,14 @@ class Outbox:
         found = self._by_name.get(name)
         return found if found and found.token == token else None
 
-    def follow(self, reply: Json, stops: dict[str, Json]) -> None:
+    def follow(self, grants: list[Json], stops: dict[str, Json]) -> None:
         """Take the checkpoints of new grants, and drop those that neither a handler nor the service needs."""
-        grants = reply["serve"]
-        takes_results = reply.get("takes_results", False)
-        upgraded = takes_results and not self.takes_results
-        self.takes_results = takes_results
         listed = {grant["subscription"]: grant["fencing_token"] for grant in grants}
         for name, known in list(self._by_name.items()):
             if not known.unlisted and listed.get(name) != known.token:
                 self._note_end(name, known, stops.get(name, {}))
-            if name not in listed and name not in self._running and (self.ignored or not known.unsettled):
+            if name not in listed and name not in self._running and not known.unsettled:
                 del self._by_name[name]
-            elif upgraded and (known.step.begun or known.urgent):
-                known.tell()
         for grant in grants:
             # Under a known token, this process has the newest value.
             taken = self.of(grant["subscription"], grant["fencing_token"]) or self._adopt(grant)
@@ -95,8 +87,6 @@ class Outbox:
 
     def holding(self) -> list[str]:
         """The stopped subscriptions whose next owners must wait for their last checkpoints."""
-        if self.ignored:
-            return []
         return [name for name in self._unsettled() if name not in self._running]
 
     def _waiting(self, wanted: Callable[[Checkpoint], bool]) -> list[str]:
@@ -108,7 +98,7 @@ class Outbox:
         return self._waiting(lambda known: known.urgent)
 
     def _uses_call(self) -> bool:
-        return self.takes_results and self._failed_at is None
+        return self._failed_at is None
 
     def describe(self) -> Json:
         """A heartbeat takes the checkpoints of stopped handlers, and those that no call for results will take."""
@@ -125,7 +115,7 @@ class Outbox:
         saves, room, now = [], MAX_SENT, clock()
         for name in names:
             known = self._by_name[name]
-            message = known.message(name, self.takes_results)
+            message = known.message(name)
             room -= len(json.dumps(message)) + 2
             if room < 0:
                 known.make_urgent()
@@ -141,13 +131,8 @@ class Outbox:
 
     def settle(self, reply: Json) -> None:
         """Apply the answer to a request that had checkpoints."""
-        if "saved" not in reply and not self.ignored:
-            log.warning(TOO_OLD)
-        self.ignored = "saved" not in reply
         if self._failed_at is not None and clock() >= self._failed_at + CALL_PAUSE:
             self._failed_at = None
-        if self.ignored:
-            self._lost.clear()
         for receipt in reply.get("saved", []):
             self.receipt_at = clock()
             if receipt["sequence"] == 0:

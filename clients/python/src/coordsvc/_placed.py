@@ -116,17 +116,13 @@ class Placed(Member):
             "capacity": self._settings.capacity,
             "follows": self._outbox.follows,
             "subscriptions": sorted(serving),
-            "pending": sorted([*(granted - serving.keys()), *filter(self._has_place_for, self._outbox.holding())]),
+            "pending": sorted([*(granted - serving.keys()), *self._outbox.holding()]),
             "prepared": sorted(prepared) if self._settings.staged else None,
             "cannot": cannot,
             "work": {name: work for name, share in serving.items() if (work := share._work())},
             "unproved": sorted(name for name, share in serving.items() if share._unproved) or None,
             **self._outbox.describe(),
         }
-
-    def _has_place_for(self, name: str) -> bool:
-        """False for a lost name. Beside a full list, version c0572bf would refuse the heartbeat."""
-        return self._outbox.takes_results or not self._listed or name in self._listed or name in self._stops
 
     def hurry(self) -> None:
         self._follow_at = -math.inf
@@ -136,9 +132,6 @@ class Placed(Member):
         self._outbox.settle(reply)
 
     def apply(self, reply: Json) -> None:
-        if "etag" not in reply and not self._warned:
-            log.warning("this version of coordsvc places no work; upgrade the service")
-            self._warned = True
         self._note_readiness(version_failing=bool(reply.get("version_failing")))
         if reply.get("serve") is None:  # a revision is then that of the unchanged list
             self._outbox.follows = max(self._outbox.follows, reply.get("revision") or 0)
@@ -151,7 +144,7 @@ class Placed(Member):
         self._grants = {grant["subscription"]: self._with_config(grant) for grant in grants}
         self._stops = {order["subscription"]: order for order in reply.get("stop", [])}
         self._follow_at = -math.inf
-        self._outbox.follow(reply, self._stops)
+        self._outbox.follow(reply["serve"], self._stops)
         self._failed = {name: why for name, why in self._failed.items() if self._listed.get(name) == why[0]}
 
     def _with_config(self, grant: Json) -> Json:
@@ -225,8 +218,6 @@ class Placed(Member):
         for run in self._running.values():
             if run.stopping or self._closed or not self._goes_on(run):
                 self._ask_to_stop(run, now)
-            elif run.share._checkpoint is None:
-                run.share._checkpoint = self._outbox.of(run.share.subscription, run.share._token)
         new = self._listed.keys() - self._running.keys() - self._failed.keys()
         if self.leaving_since is not None or not new:
             return
@@ -288,7 +279,7 @@ class Placed(Member):
         return {"reason": "drained" if still_owned else "lost"}
 
     def _has_long_drain(self) -> bool:
-        return self.drain_seconds > USUAL_DRAIN and self._outbox.takes_results
+        return self.drain_seconds > USUAL_DRAIN
 
     def _end_of_grace(self, share: Share, order: Json, now: float) -> tuple[float, str]:
         """Return until when a handler may go on, and which setting says so."""

@@ -10,7 +10,7 @@ from concurrent.futures import Future
 from datetime import timedelta
 from typing import TYPE_CHECKING, Any
 
-from ._checkpoint import TOO_OLD, Checkpoint, encode
+from ._checkpoint import Checkpoint, encode
 from ._checkpoint_reads import CheckpointReads
 from ._errors import Error, Lost
 from ._member import log
@@ -47,7 +47,7 @@ class Share:
         self._stop: Stop | None = None
         self._outbox: Outbox | None = None  # None without a worker
         self._checkpoint: Checkpoint | None = Checkpoint(token, encode(checkpoint))
-        self._why_no_checkpoint = TOO_OLD
+        self._why_no_checkpoint = "coordsvc granted the subscription without its checkpoint"
         # The worker's limit of steps, and the semaphores that its shares have in common.
         self._at_once: int | None = None
         self._slots: dict[object, Slots] = {}

@@ -8,9 +8,6 @@ from dataclasses import dataclass
 from datetime import timedelta
 from typing import Any
 
-from ._checkpoint import Checkpoint
-from ._errors import Lost
-from ._member import log
 from ._share import Share
 from ._step_loop import Slots, Step, StepLoop
 
@@ -44,7 +41,7 @@ def step(
         limit, owner = (at_once, handler) if at_once else (share._at_once, None)
         slots = share._slots.setdefault(owner, Slots(limit))
         await share.own()
-        await StepLoop(settings, share, await _await_checkpoint(share), slots).run()
+        await StepLoop(settings, share, share._own_checkpoint(), slots).run()
 
     return handler
 
@@ -59,18 +56,6 @@ def _seconds(name: str, given: float | timedelta | None, meaning: str) -> float:
 def check_at_once(at_once: int | None) -> None:
     if at_once is not None and not (isinstance(at_once, int) and at_once >= 0):
         raise ValueError(f"at_once is {at_once!r}; give a whole number")
-
-
-async def _await_checkpoint(share: Share) -> Checkpoint:
-    """Never start from nothing on an older service. Meanwhile the subscription does not count as served."""
-    if share._checkpoint is None:
-        log.warning("the step of %s waits: %s", share.subscription, share._why_no_checkpoint)
-        share._starting = True
-        share._on_change()
-    while share._checkpoint is None:
-        if not await share.sleep(0.5):
-            raise Lost(f"{share.subscription} has ended for this process")
-    return share._checkpoint
 
 
 @dataclass(frozen=True)

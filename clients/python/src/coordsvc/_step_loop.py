@@ -74,16 +74,13 @@ class StepLoop:
                     raise
                 log.warning("the step of %s failed; retrying: %r", share.subscription, error, exc_info=True)
 
-    def _takes_results(self) -> bool:
-        return self._share._outbox is not None and self._share._outbox.takes_results
-
     def _take_over(self) -> None:
         """The time of a first step is stored, so that restarts cannot put it off."""
         share, record, every = self._share, self._record, self._step.every
         loop = asyncio.get_running_loop()
         record.wake = lambda: call_soon(loop, self._woken.set)
         record.take_over(every, self._step.timeout, self._checkpoint.stepped_at)
-        if is_first := every and record.due is None:
+        if every and record.due is None:
             delay = share._outbox.firsts.delay(every, self._checkpoint.stepped_at) if share._outbox else 0.0
             record.due = clock() + delay
             self._checkpoint.begin_period(record.due - every)
@@ -93,8 +90,7 @@ class StepLoop:
         share._loop = self
         share._unproved = record.errors > 0 or self._wake_at <= clock()
         share._count_report()
-        if is_first or self._takes_results():
-            self._checkpoint.tell()
+        self._checkpoint.tell()
 
     def _is_early(self) -> bool:
         return clock() < self._wake_at and self._record.extra_asked == self._extra
@@ -143,14 +139,14 @@ class StepLoop:
 
     def is_known(self) -> bool:
         """Whether the service knows that the handler is a step."""
-        return self._takes_results() and self._checkpoint.is_stored
+        return self._checkpoint.is_stored
 
     def note_progress(self) -> None:
         if self._stepping:
             self._slots.moves += 1
 
     def note_stop(self, deadline: float) -> None:
-        if self._stepping and self._takes_results():
+        if self._stepping:
             self._record.stop_by = deadline
             self._checkpoint.tell(AT_ONCE)
 
@@ -228,7 +224,7 @@ class StepLoop:
             self._checkpoint.begin_period(self._began)
         self._wake_at = now if record.due is None else record.due
         self._share._unproved = False
-        if record.every or (self._takes_results() and (awaited or now >= self._told_at + QUIET_SUCCESSES)):
+        if record.every or awaited or now >= self._told_at + QUIET_SUCCESSES:
             self._told_at = now
             self._checkpoint.tell(GATHERED if pressing else ROUTINE)
 
@@ -245,8 +241,7 @@ class StepLoop:
 
         Only the service can start another run, so a run fails only once the service has confirmed the count.
         """
-        outbox = self._share._outbox
-        if outbox is None or self._share.lost.is_set():
+        if self._share._outbox is None or self._share.lost.is_set():
             return False
         self._note_error(reason_of(error))
         if self._share.stopping:
@@ -256,7 +251,7 @@ class StepLoop:
         pause = 0.02
         while self._checkpoint.unsettled and clock() < self._wake_at and await self._share.sleep(pause):
             pause = min(2 * pause, 0.5)
-        return self._checkpoint.unsettled and not outbox.ignored
+        return self._checkpoint.unsettled
 
     def _note_error(self, reason: str) -> None:
         record, chosen, now = self._record, self._share._next_in or 0.0, clock()

@@ -3,9 +3,6 @@
 {{- $auth := .Values.auth -}}
 {{- $store := include "coordsvc.store" . -}}
 
-{{- if and (not .Values.store) (eq (empty $auth.existingSecret) (not $auth.insecureNoAuth)) -}}
-{{- fail "auth: set exactly one of auth.existingSecret (a Secret with the key tokens.yaml) and auth.insecureNoAuth" -}}
-{{- end -}}
 {{- if and $auth.insecureNoAuth $auth.existingSecret (ne $auth.existingSecret "coordsvc-auth") -}}
 {{- fail "auth.insecureNoAuth contradicts auth.existingSecret: set one of them" -}}
 {{- end -}}
@@ -50,12 +47,8 @@
 {{- if and (not $installed) .Release.IsUpgrade -}}
 {{- $installed = lookup "v1" "ConfigMap" .Release.Namespace (include "coordsvc.defaultName" .) -}}
 {{- end -}}
-{{- $wasStore := dig "metadata" "annotations" "coordsvc-store" "" $installed -}}
-{{- if and $wasStore (not .Values.store) -}}
-{{- fail (printf "this installation has store=%s, and the upgrade has no store. Repeat your values, or add --reuse-values" $wasStore) -}}
-{{- end -}}
 {{- $was := dig "data" "COORDSVC_CLUSTER" "" $installed -}}
-{{- if and .Values.store (ne $store "embedded") (not .Values.clusterName) $was (ne $was $cluster) -}}
+{{- if and (ne $store "embedded") (not .Values.clusterName) $was (ne $was $cluster) -}}
 {{- fail (printf "this upgrade would rename the cluster from %q to %q, which hides its data. To keep the data, set clusterName=%s" $was $cluster $was) -}}
 {{- end -}}
 {{- end -}}

@@ -42,7 +42,8 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | include "coordsvc.
 {{- /* `helm upgrade --reuse-values` ignores new defaults. So a newer value may be absent, with its whole section. */ -}}
 
 {{- define "coordsvc.store" -}}
-{{- .Values.store | default (ternary "consul" "postgres" (empty (.Values.postgres).existingSecret)) -}}
+{{- /* No default is safe, because an upgrade that omits its values would start on an empty store. */ -}}
+{{- required "store: set it to embedded, kubernetes, postgres, consul or url. For an upgrade, repeat your values or add --reuse-values; an installation that never had a store uses postgres if postgres.existingSecret is set, and otherwise consul" .Values.store -}}
 {{- end -}}
 
 {{- define "coordsvc.replicas" -}}
@@ -63,12 +64,12 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | include "coordsvc.
 {{- end -}}
 {{- end -}}
 
-{{- /* The released default of the setting stays in values.yaml. With a store, it counts as not chosen. */ -}}
+{{- /* "kubernetes" is the setting's default in values.yaml, so it counts as not chosen. */ -}}
 {{- define "coordsvc.cluster" -}}
 {{- $setting := get .Values.settings "COORDSVC_CLUSTER" | toString -}}
 {{- if .Values.clusterName -}}
 {{- .Values.clusterName -}}
-{{- else if and .Values.store (eq $setting "kubernetes") -}}
+{{- else if eq $setting "kubernetes" -}}
 {{- printf "%s.%s" .Release.Namespace .Release.Name -}}
 {{- /* One release can have the chart twice, under two aliases. */ -}}
 {{- if ne .Chart.Name "coordsvc" }}.{{ .Chart.Name }}{{ end -}}
@@ -80,7 +81,7 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | include "coordsvc.
 {{- /* "true" if the chart creates the token file, or nothing. */ -}}
 {{- define "coordsvc.createsToken" -}}
 {{- $auth := .Values.auth -}}
-{{- if and .Values.store (not $auth.insecureNoAuth) -}}
+{{- if not $auth.insecureNoAuth -}}
 {{- if not $auth.existingSecret -}}
 true
 {{- else if and (eq $auth.existingSecret "coordsvc-auth") (not (lookup "v1" "Secret" .Release.Namespace "coordsvc-auth")) -}}
@@ -136,13 +137,6 @@ for a link, but not for single sign-on. */ -}}
 {{- end -}}
 {{- end -}}
 
-{{- /* "true" if the replicas may call the API server, or nothing. */ -}}
-{{- define "coordsvc.usesAPIServer" -}}
-{{- if or .Values.store (.Values.serviceAccount).automount -}}
-true
-{{- end -}}
-{{- end -}}
-
 {{- /* The settings that other parts of the chart depend on, and those that the values name. */ -}}
 {{- define "coordsvc.settings" -}}
 {{- $fixed := dict "COORDSVC_LISTEN" "0.0.0.0:8080" -}}
@@ -154,10 +148,8 @@ true
 {{- fail (printf "settings.%s: the chart sets it by itself, or by another value" $name) -}}
 {{- end -}}
 {{- end -}}
-{{- if or .Values.store .Values.clusterName -}}
 {{- with include "coordsvc.cluster" . -}}
 {{- $_ := set $fixed "COORDSVC_CLUSTER" . -}}
-{{- end -}}
 {{- end -}}
 {{- /* A variable would override the configuration file. */ -}}
 {{- if not (or (hasKey .Values.settings "COORDSVC_DASHBOARD_URL") (list .Values.settings .Values.extraEnv | toJson | contains "COORDSVC_CONFIG")) -}}

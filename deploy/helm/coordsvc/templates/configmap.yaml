@@ -5,10 +5,7 @@ metadata:
   namespace: {{ quote .Release.Namespace }}
   labels:
     {{- include "coordsvc.labels" . | nindent 4 }}
-  {{- with .Values.store }}
   annotations:
-    # The next upgrade checks it.
-    coordsvc-store: {{ . }}
-  {{- end }}
+    coordsvc-store: {{ include "coordsvc.store" . }}
 data:
   {{- include "coordsvc.settings" . | nindent 2 }}

@@ -67,13 +67,11 @@ spec:
         - port: 80
         - port: 8443
         - port: 8080
-    {{- if include "coordsvc.usesAPIServer" $ }}
     - to:
         {{- toYaml (.apiServerTo | default .webhooksTo) | nindent 8 }}
       ports:
         - port: 443
         - port: 6443
-    {{- end }}
     {{- with .extraEgress }}
     {{- toYaml . | nindent 4 }}
     {{- end }}

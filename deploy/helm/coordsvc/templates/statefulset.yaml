@@ -46,7 +46,7 @@ spec:
         {{- end }}
     spec:
       serviceAccountName: {{ $name }}
-      automountServiceAccountToken: {{ include "coordsvc.usesAPIServer" . | default "false" }}
+      automountServiceAccountToken: true
       # The links to a Service called coordsvc would be variables that begin with COORDSVC_.
       enableServiceLinks: false
       terminationGracePeriodSeconds: {{ .Values.terminationGracePeriodSeconds }}
@@ -140,10 +140,8 @@ spec:
             - name: COORDSVC_CONSUL_CHECK_ADDRESS
               value: $(POD_IP):8089
             {{- end }}
-            {{- if include "coordsvc.usesAPIServer" . }}
             - name: COORDSVC_KUBERNETES_URL
               value: https://$(KUBERNETES_SERVICE_HOST):$(KUBERNETES_SERVICE_PORT)
-            {{- end }}
             {{- if $addsToken }}
             - name: COORDSVC_KUBERNETES_ADMIN_SECRET
               value: {{ .Release.Namespace }}/{{ $authSecret }}
@@ -157,7 +155,7 @@ spec:
                 secretKeyRef:
                   name: {{ .Values.rabbitmq.existingSecret }}
                   key: amqp-url
-                  {{- if and .Values.store (eq .Values.rabbitmq.existingSecret "coordsvc-engines") }}
+                  {{- if eq .Values.rabbitmq.existingSecret "coordsvc-engines" }}
                   optional: true
                   {{- end }}
             {{- end }}

@@ -12,7 +12,7 @@ await_block() { sed -E 's/^[0-9T:-]+Z //' block | while read -r line; do await "
 
 await_service() { await 'leader: .*epoch' coordsvc status; }
 
-await_workers() { await "^$1$" eval "coordsvc peers --status healthy | grep -c ' healthy '"; }
+await_workers() { await "^$1$" eval "coordsvc workers --status healthy | grep -c ' healthy '"; }
 
 count_served() { coordsvc workload show "$1" | awk '$2 == "served" { n++; owners += !seen[$3]++ } END { print n, owners }'; }
 

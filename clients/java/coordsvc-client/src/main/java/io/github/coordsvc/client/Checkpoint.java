@@ -9,9 +9,6 @@ import java.util.function.DoubleConsumer;
  * The checkpoint of one grant. Handlers change it on their threads, and the {@link Loop} sends it.
  */
 final class Checkpoint {
-  static final String TOO_OLD =
-      "this version of coordsvc keeps no checkpoints; upgrade the service";
-
   final long token;
   final StepRecord step = new StepRecord();
   double sentAt = Time.LONG_AGO;
@@ -145,7 +142,7 @@ final class Checkpoint {
     }
   }
 
-  synchronized Map<String, Object> message(String name, boolean withStep) {
+  synchronized Map<String, Object> message(String name) {
     Map<String, Object> message = new LinkedHashMap<>();
     message.put("subscription", name);
     message.put("fencing_token", token);
@@ -156,7 +153,7 @@ final class Checkpoint {
     if (hasStepped) {
       message.put("step_age_seconds", Time.now() - steppedAt);
     }
-    if (withStep && step.hasBegun()) {
+    if (step.hasBegun()) {
       message.put("step", step.report());
     }
     return message;

@@ -13,9 +13,9 @@ import java.util.stream.Stream;
 /**
  * The copies of its checkpoint that a step has read since it began, or since it last saved.
  *
- * <p>Version c0572bf returned a copy for each read, and version 523d3a9 one object for all reads.
- * To serve the steps of both, a read returns a new copy until the step has changed one. From then
- * on, it returns the value with all changes.
+ * <p>Some steps read it twice to get an old and a new value, and others change it in place and
+ * return another read. To make both right, a read returns a new copy until the step has changed
+ * one. From then on, it returns the value with all changes.
  */
 final class CheckpointReads {
   /**

@@ -36,7 +36,7 @@ record Graces(double grace, Departure departure, Outbox outbox) {
   }
 
   private boolean hasLongDrain() {
-    return departure.length > USUAL_DRAIN && outbox.takesResults;
+    return departure.length > USUAL_DRAIN;
   }
 
   private Deadline ofStep(Fields order, double now) {

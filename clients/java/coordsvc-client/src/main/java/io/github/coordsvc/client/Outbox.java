@@ -48,12 +48,6 @@ final class Outbox {
 
   final FirstSteps firsts = new FirstSteps();
 
-  /** The leader has the call for results, and knows steps. Any thread may read it. */
-  volatile boolean takesResults;
-
-  /** The service was rolled back to a version without checkpoints. Any thread may read it. */
-  volatile boolean ignored;
-
   double receiptAt = Double.NEGATIVE_INFINITY;
 
   /**
@@ -88,13 +82,6 @@ final class Outbox {
     needed.addAll(running);
     needed.addAll(holding());
     byName.keySet().retainAll(needed);
-    boolean upgraded = reply.is("takes_results") && !takesResults;
-    takesResults = reply.is("takes_results");
-    if (upgraded) {
-      byName.values().stream()
-          .filter(known -> known.step.hasBegun() || known.isUrgent())
-          .forEach(known -> known.tell(GATHERED));
-    }
     grants.forEach(this::adopt);
   }
 
@@ -161,7 +148,7 @@ final class Outbox {
 
   /** Returns the stopped subscriptions whose next owners must wait for their last checkpoints. */
   List<String> holding() {
-    return ignored ? List.of() : unsettled(false);
+    return unsettled(false);
   }
 
   private boolean isUrgent(String name) {
@@ -173,7 +160,7 @@ final class Outbox {
   }
 
   private boolean usesCall() {
-    return takesResults && failedAt == Time.NEVER;
+    return failedAt == Time.NEVER;
   }
 
   /** Adds the checkpoints of stopped handlers, and those that no call for results will take. */
@@ -195,7 +182,7 @@ final class Outbox {
     int room = MAX_SENT;
     for (String name : names) {
       Checkpoint known = byName.get(name);
-      Map<String, Object> message = known.message(name, takesResults);
+      Map<String, Object> message = known.message(name);
       room -= bytesOf(message);
       if (room < 0) {
         known.makeUrgent();
@@ -220,13 +207,6 @@ final class Outbox {
 
   /** Applies the answer to a request that had checkpoints. */
   void settle(Fields reply) {
-    if (!reply.has("saved") && !ignored) {
-      Background.warn(Checkpoint.TOO_OLD);
-    }
-    ignored = !reply.has("saved");
-    if (ignored) {
-      lost.clear();
-    }
     for (Fields receipt : reply.objects("saved")) {
       receiptAt = Time.now();
       Checkpoint known = of(receipt.text("subscription"), receipt.integer("fencing_token"));

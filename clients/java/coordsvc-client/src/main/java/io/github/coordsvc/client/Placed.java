@@ -111,10 +111,6 @@ final class Placed implements Work {
     heartbeat.put("subscriptions", serving);
     // In pending, a subscription without a token would count as a second owner.
     List<String> pending = new ArrayList<>(outbox.holding());
-    // With a lost name beside a full list, version c0572bf would refuse the heartbeat.
-    if (!outbox.takesResults && !listed.isEmpty()) {
-      pending.removeIf(name -> !listed.containsKey(name) && !stops.containsKey(name));
-    }
     pending.addAll(namesOf(s -> s.grantedToken() != 0 && !serving.contains(s.subscription())));
     heartbeat.put("pending", pending);
     heartbeat.put("cannot", refusals());
@@ -226,8 +222,6 @@ final class Placed implements Work {
     for (Share share : running.values()) {
       if (share.isAsked() || closing || !goesOn(share)) {
         next = Math.min(next, askToStop(share, now));
-      } else if (share.checkpoint == null) {
-        share.checkpoint = outbox.of(share.subscription(), share.grantedToken());
       }
     }
     if (!member.departure.hasBegun()) {

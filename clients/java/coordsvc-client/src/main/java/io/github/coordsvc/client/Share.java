@@ -28,10 +28,10 @@ public final class Share {
 
   final Stopper stopper = new Stopper();
 
-  /** Is null while the share is being prepared, and if the service keeps none. */
+  /** Is null while the share is being prepared, and under an election. */
   volatile Checkpoint checkpoint;
 
-  String whyNoCheckpoint = Checkpoint.TOO_OLD;
+  String whyNoCheckpoint = "coordsvc granted the subscription without its checkpoint";
 
   /** The worker's limit of steps. */
   Slots slots = new Slots(Integer.MAX_VALUE);
@@ -197,7 +197,7 @@ public final class Share {
     ownCheckpoint().flush(ended);
   }
 
-  private Checkpoint ownCheckpoint() {
+  Checkpoint ownCheckpoint() {
     requireOwned();
     if (checkpoint == null) {
       throw new IllegalStateException(whyNoCheckpoint);
@@ -319,11 +319,6 @@ public final class Share {
 
   synchronized boolean isAsked() {
     return stopper.asked.isDone();
-  }
-
-  void startAgain() {
-    starting = true;
-    onChange.run();
   }
 
   boolean isLoading() {

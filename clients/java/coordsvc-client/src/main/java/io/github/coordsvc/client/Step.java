@@ -96,22 +96,6 @@ public final class Step implements Handler {
   public void run(Share share) throws Exception {
     share.own();
     share.stopper.leaveStep();
-    if (awaitCheckpoint(share)) {
-      new StepLoop(this, share, ownSlots == null ? share.slots : ownSlots).run();
-    }
-  }
-
-  /** Never starts from nothing on an older service. Meanwhile it does not count as served. */
-  private static boolean awaitCheckpoint(Share share) {
-    if (share.checkpoint == null) {
-      Background.warn("the step of " + share.subscription() + " waits: " + share.whyNoCheckpoint);
-      share.startAgain();
-    }
-    while (share.checkpoint == null) {
-      if (!share.sleep(Duration.ofMillis(500))) {
-        return false;
-      }
-    }
-    return true;
+    new StepLoop(this, share, ownSlots == null ? share.slots : ownSlots).run();
   }
 }

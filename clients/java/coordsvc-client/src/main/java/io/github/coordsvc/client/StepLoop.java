@@ -36,7 +36,7 @@ final class StepLoop {
     this.step = step;
     this.share = share;
     this.slots = slots;
-    checkpoint = share.checkpoint;
+    checkpoint = share.ownCheckpoint();
     results = checkpoint.step;
   }
 
@@ -59,10 +59,6 @@ final class StepLoop {
     return "the step of " + share.subscription();
   }
 
-  private boolean takesResults() {
-    return share.outbox != null && share.outbox.takesResults;
-  }
-
   /** The time of a first step is stored, so that restarts cannot put it off. */
   private void takeOver() {
     FirstSteps firsts = share.outbox == null ? new FirstSteps() : share.outbox.firsts;
@@ -74,9 +70,7 @@ final class StepLoop {
     share.steps = this;
     share.unproved = results.errors() > 0 || wakeAt <= Time.now();
     share.countReport();
-    if (first || takesResults()) {
-      checkpoint.tell(Outbox.GATHERED);
-    }
+    checkpoint.tell(Outbox.GATHERED);
   }
 
   private boolean isEarly() {
@@ -122,7 +116,7 @@ final class StepLoop {
 
   /** Returns whether the service knows that the handler is a step. */
   boolean isKnown() {
-    return takesResults() && checkpoint.isStored();
+    return checkpoint.isStored();
   }
 
   void noteProgress() {
@@ -139,10 +133,8 @@ final class StepLoop {
     if (passed) {
       Background.warn(subject() + " was cut by " + deadline.setting() + ", and will be repeated");
     }
-    if (takesResults()) {
-      results.noteStop(deadline.at(), passed ? deadline.setting() : "");
-      checkpoint.tell(Outbox.AT_ONCE);
-    }
+    results.noteStop(deadline.at(), passed ? deadline.setting() : "");
+    checkpoint.tell(Outbox.AT_ONCE);
   }
 
   /** Runs no step if the handler has been asked to stop. */
@@ -193,7 +185,7 @@ final class StepLoop {
     }
     wakeAt = results.due();
     share.unproved = false;
-    if (step.period > 0 || takesResults() && (awaited || Time.now() >= toldAt + QUIET_SUCCESSES)) {
+    if (step.period > 0 || awaited || Time.now() >= toldAt + QUIET_SUCCESSES) {
       toldAt = Time.now();
       checkpoint.tell(pace);
     }
@@ -224,7 +216,7 @@ final class StepLoop {
         && share.sleep(Duration.ofMillis(pause))) {
       pause = Math.min(2 * pause, 500);
     }
-    return checkpoint.isUnsettled() && !share.outbox.ignored;
+    return checkpoint.isUnsettled();
   }
 
   private void noteError(String reason) {

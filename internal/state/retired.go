@@ -1,0 +1,31 @@
+package state
+
+// RetiredFields returns the paths of the fields that earlier releases have stored in a family's records, and that
+// nothing reads any more. A table keeps any other unknown field, because a newer version may need it.
+func RetiredFields(family string) []string {
+	switch family {
+	case extensionPrefix + "placement":
+		return []string{"first_failing", "bad_runs.convicts", "bad_runs.redeemed", "bad_runs.position"}
+	case extensionPrefix + "fleet":
+		return []string{"restless_since"}
+	case extensionPrefix + "peer-alarm":
+		return []string{"restarts"}
+	case extensionPrefix + "rollout", extensionPrefix + "watched-rollout":
+		return []string{"due"}
+	case extensionPrefix + "credential":
+		return []string{"rights_add_up"}
+	}
+	return nil
+}
+
+// afterLoad moves Losses to BadRuns, for a record of store format 2. If the subscription is resting, all those crashes
+// count as its streak. Later formats have the same crashes in both fields.
+func (x *Placement) afterLoad() {
+	if len(x.BadRuns) == 0 {
+		x.BadRuns = x.Losses
+		if x.Resting {
+			x.Streak = len(x.BadRuns)
+		}
+	}
+	x.Losses = nil
+}
