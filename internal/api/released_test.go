@@ -3,6 +3,7 @@ package api
 import (
 	"net/http"
 	"os"
+	"path/filepath"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -13,18 +14,17 @@ import (
 	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/ledger"
 	"github.com/coordsvc/coordsvc/internal/state/seal"
-	"github.com/coordsvc/coordsvc/test/program"
 )
 
 // startAtBackup starts a service on a release's backup, at the time when that backup was taken.
-func startAtBackup(t *testing.T, release program.Release) *harness {
+func startAtBackup(t *testing.T, release string) *harness {
 	t.Helper()
-	file, err := os.Open(release.Recorded(t, "store.backup"))
+	file, err := os.Open(release + "/store.backup")
 	require.NoError(t, err)
 	backup, err := ledger.ReadBackup(file)
 	require.NoError(t, err)
 	require.NoError(t, file.Close())
-	text, err := os.ReadFile(release.Recorded(t, "secret-key"))
+	text, err := os.ReadFile(release + "/secret-key")
 	require.NoError(t, err)
 	keys, err := seal.Parse(text)
 	require.NoError(t, err)
@@ -42,17 +42,20 @@ func startAtBackup(t *testing.T, release program.Release) *harness {
 func TestUndo_RestoresTheFormerValuesOfEveryRelease(t *testing.T) {
 	t.Parallel()
 	const accounts = "/v1/workloads/accounts"
-	program.EachSince(t, program.Format5, func(t *testing.T, release program.Release) {
+	exports, _ := filepath.Glob("../../testdata/released/*/export.json") // exports came with former values
+	require.NotEmpty(t, exports)
+	for _, export := range exports {
 		synctest.Test(t, func(t *testing.T) {
-			h := startAtBackup(t, release)
+			h := startAtBackup(t, filepath.Dir(export))
 			body := func(path string) string { return string(h.want(http.StatusOK, "GET", accounts+path, nil).body) }
-			h.want(http.StatusOK, "POST", accounts+"/former-checkpoints/undo",
-				fields{"pattern": "a-1", "earlier": release.AtLeast(program.Format6)})
-			assert.Contains(t, body("/checkpoints/a-1"), `{"page":5000}`)
-
 			h.want(http.StatusOK, "PATCH", accounts+"/subscriptions", fields{"put": []fields{{"subscription": "a-2"}}})
-			assert.Contains(t, body("/checkpoints/a-2"), `"ü"`)
-			assert.Contains(t, body("/subscriptions/a-2"), "unpaid")
+			for _, name := range []string{"a-1", "a-2"} {
+				h.want(http.StatusOK, "POST", accounts+"/former-checkpoints/undo",
+					fields{"pattern": name, "earlier": name == "a-1"})
+			}
+			assert.Contains(t, body("/checkpoints/a-1"), `{"page":5000}`, export)
+			assert.Contains(t, body("/checkpoints/a-2"), `"ü"`, export)
+			assert.Contains(t, body("/subscriptions/a-2"), "unpaid", export)
 		})
-	})
+	}
 }

@@ -42,7 +42,7 @@ func isLeftToCore(t test) bool {
 		tree, isTree := strings.CutSuffix(pattern, "/...")
 		return t.pkg == tree || isTree && strings.HasPrefix(t.pkg, tree+"/")
 	})
-	return inConcurrent && os.Getenv("CORE_FOLLOWS") == "yes"
+	return inConcurrent && len(t.tags) == 0 && os.Getenv("CORE_FOLLOWS") == "yes"
 }
 
 // core is what CI runs after the gate and the linters, whatever has changed. Other tiers have its tests too.

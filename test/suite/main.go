@@ -8,7 +8,7 @@
 // knows the tiers, and lists the tests that failed, were unsteady or were left out.
 //
 // With MAY_LEAVE_OUT=yes, a test is skipped if the machine lacks what it needs. Otherwise a skipped test is a failure.
-// With CORE_FOLLOWS=yes, the gate leaves out the unit tests that the tier core runs with the race detector.
+// With CORE_FOLLOWS=yes, the gate leaves out the tests that the tier core runs with the race detector.
 package main
 
 import (

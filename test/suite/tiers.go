@@ -117,7 +117,7 @@ func tiers() []tier {
 		{name: "processes", stages: []stage{
 			{
 				name: "processes", packages: all, tags: "e2e", flags: "-p 4 -parallel 16",
-				takes: func(t test) bool { return t.startsProcesses && !isSlow(t) },
+				takes: func(t test) bool { return t.startsProcesses && !isSlow(t) && !isLeftToCore(t) },
 			},
 		}},
 		core(),
