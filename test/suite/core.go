@@ -36,13 +36,23 @@ const concurrentPackages = "./client ./internal/agent ./internal/app ./internal/
 	"./internal/monitor/... ./internal/state ./internal/transport/... ./internal/webhook ./internal/api " +
 	"./internal/query ./internal/telemetry"
 
+// racesInCore is false for the scenarios that take over 15 seconds with the race detector. Shorter tests run the same
+// goroutines, and the tier race runs these too.
+func racesInCore(t test) bool {
+	hasPrefix := func(prefix string) bool { return strings.HasPrefix(t.name, prefix) }
+	return !isSlow(t) && !slices.ContainsFunc([]string{
+		"TestJudgeRollout_", "TestRollouts_OfWorkers", "TestCoordinator_KeepsNothing", "TestMay_EveryToken",
+		"TestNextAlarm_AThousand", "TestCanWarnPeople_", "TestNext_ARollout",
+	}, hasPrefix)
+}
+
 // isLeftToCore is true for a test of the gate that core repeats with the race detector, if core is going to run too.
 func isLeftToCore(t test) bool {
 	inConcurrent := slices.ContainsFunc(strings.Fields(concurrentPackages), func(pattern string) bool {
 		tree, isTree := strings.CutSuffix(pattern, "/...")
 		return t.pkg == tree || isTree && strings.HasPrefix(t.pkg, tree+"/")
 	})
-	return inConcurrent && len(t.tags) == 0 && os.Getenv("CORE_FOLLOWS") == "yes"
+	return inConcurrent && racesInCore(t) && len(t.tags) == 0 && os.Getenv("CORE_FOLLOWS") == "yes"
 }
 
 // core is what CI runs after the gate and the linters, whatever has changed. Other tiers have its tests too.
@@ -56,7 +66,7 @@ func core() tier {
 			},
 			{
 				name: "race", packages: concurrentPackages, race: true, flags: "-p 3", env: "GORACE=atexit_sleep_ms=0",
-				takes: func(t test) bool { return !isSlow(t) },
+				takes: racesInCore,
 			},
 			{
 				name: "sample", packages: "./...", tags: "e2e,engines,clients,browser,compat",

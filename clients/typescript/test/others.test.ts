@@ -7,7 +7,7 @@ import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { buffer } from "node:stream/consumers";
 import { describe, test } from "node:test";
-import { Elector, Share, verify, Worker } from "../src/index.js";
+import { Elector, verify, Worker } from "../src/index.js";
 import { aborted, binary, directory, eventually, recorder, root, serve, within } from "./rig.js";
 
 // One at a time: a test that waits for openssl blocks the event loop, and the others' requests would time out.
