@@ -52,6 +52,8 @@ func TestEveryClientGoesOnFromAValueThatItCouldNotSaveAfterAnOutage(t *testing.T
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			f := &fleet{t: t, server: serve(t, briefly)}
+			// Without a declaration, the subscription would disappear with its only worker.
+			f.call("PUT", "/v1/workloads/default", `{"subscriptions":["s"]}`, new(any))
 			front := newBalancer(t, f.server)
 			var w output
 			w.run(t, command(t, "stepping"), "COORDSVC_SERVER="+front.url, "COORDSVC_WORKER_STOP_SECONDS=0")
