@@ -35,6 +35,8 @@ x-replica: &replica
 x-settings: &settings
   COORDSVC_LISTEN: 0.0.0.0:8080
   COORDSVC_INSECURE_NO_AUTH: "true"
+  # Without it, a web page could call the published port under its own name.
+  COORDSVC_ALLOWED_HOSTS: localhost,host.docker.internal
   COORDSVC_TRUSTED_PROXIES: ${SUBNET:-172.31.240.0/24}
   COORDSVC_HEARTBEAT_TIMEOUT: ${HEARTBEAT_TIMEOUT:-15s}
   COORDSVC_CLUSTER: compose

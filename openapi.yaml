@@ -24,8 +24,9 @@ info:
     also use a few forms that the schemas do not list, such as a number as an id or a label, or `[]` as an empty map.
 
     **Warnings.** If a request may not do what you meant, its response has a `Warning` header, such as `299 - "grop is
-    not known; did you mean group? It was ignored."`. A call with `x-coordsvc-strict` fails instead. The response to a
-    heartbeat or a shutdown notification also lists mistyped keys in `warnings`.
+    not known; did you mean group? It was ignored."`. That holds for a worker's calls. Any other call fails if a key
+    looks mistyped, or if a filter is empty. The response to a heartbeat or a shutdown notification also lists mistyped
+    keys in `warnings`.
 
     **Errors** are `application/problem+json` (RFC 9457). Match on `type`, whose values the schema Problem lists.
 
@@ -614,7 +615,6 @@ paths:
     get:
       tags: [workloads]
       operationId: getRollout
-      x-coordsvc-strict: true
       x-coordsvc-scopes: [viewer, worker]
       x-coordsvc-binding: {covers: peers, group: path.group}
       summary: Get the verdict on a rollout
@@ -663,7 +663,6 @@ paths:
     get:
       tags: [workloads]
       operationId: listRollouts
-      x-coordsvc-strict: true
       x-coordsvc-scopes: [viewer, worker]
       x-coordsvc-binding: {covers: peers, group: path.group}
       summary: List a group's rollouts
@@ -700,7 +699,6 @@ paths:
     get:
       tags: [workloads]
       operationId: getExplanation
-      x-coordsvc-strict: true
       x-coordsvc-scopes: [viewer, worker]
       x-coordsvc-binding: {covers: peers, group: path.group}
       summary: Explain a placement, or balancing
@@ -744,7 +742,6 @@ paths:
     post:
       tags: [workloads]
       operationId: pauseSubscriptions
-      x-coordsvc-strict: true
       x-coordsvc-scopes: [operator]
       x-coordsvc-binding: {covers: group, group: path.group}
       x-coordsvc-repeatable: true
@@ -786,7 +783,6 @@ paths:
     post:
       tags: [workloads]
       operationId: resumeSubscriptions
-      x-coordsvc-strict: true
       x-coordsvc-scopes: [operator]
       x-coordsvc-binding: {covers: group, group: path.group}
       x-coordsvc-repeatable: true
@@ -828,7 +824,6 @@ paths:
     post:
       tags: [workloads]
       operationId: retrySubscriptions
-      x-coordsvc-strict: true
       x-coordsvc-scopes: [operator]
       x-coordsvc-binding: {covers: group, group: path.group}
       x-coordsvc-repeatable: true
@@ -871,7 +866,6 @@ paths:
     post:
       tags: [workloads]
       operationId: runSteps
-      x-coordsvc-strict: true
       x-coordsvc-scopes: [operator]
       x-coordsvc-binding: {covers: group, group: path.group}
       x-coordsvc-audit: subscription.run
@@ -912,7 +906,6 @@ paths:
     post:
       tags: [workloads]
       operationId: restartSubscriptions
-      x-coordsvc-strict: true
       x-coordsvc-scopes: [operator]
       x-coordsvc-binding: {covers: group, group: path.group}
       x-coordsvc-audit: subscription.restart
@@ -986,7 +979,6 @@ paths:
     patch:
       tags: [workloads]
       operationId: editMembers
-      x-coordsvc-strict: true
       x-coordsvc-scopes: [operator, members]
       x-coordsvc-binding: {covers: group, group: path.group}
       x-coordsvc-repeatable: true
@@ -1027,7 +1019,6 @@ paths:
     get:
       tags: [workloads]
       operationId: getOwners
-      x-coordsvc-strict: true
       x-coordsvc-scopes: [viewer, worker]
       x-coordsvc-binding: {covers: peers, group: path.group}
       summary: Read who serves each subscription, and at what address
@@ -1069,7 +1060,6 @@ paths:
     get:
       tags: [workloads]
       operationId: listMembers
-      x-coordsvc-strict: true
       x-coordsvc-scopes: [viewer, worker, members]
       x-coordsvc-binding: {covers: peers, group: path.group}
       summary: List a group's members, with their configs
@@ -1104,7 +1094,6 @@ paths:
     get:
       tags: [workloads]
       operationId: listCheckpoints
-      x-coordsvc-strict: true
       x-coordsvc-scopes: [viewer, worker]
       x-coordsvc-binding: {covers: peers, group: path.group}
       summary: List a group's checkpoints
@@ -1137,7 +1126,6 @@ paths:
     get:
       tags: [workloads]
       operationId: exportGroup
-      x-coordsvc-strict: true
       x-coordsvc-scopes: [viewer]
       x-coordsvc-binding: {covers: group, group: path.group}
       summary: Export a group, to restore or move it
@@ -1171,7 +1159,6 @@ paths:
     get:
       tags: [workloads]
       operationId: exportGroupWithFormer
-      x-coordsvc-strict: true
       x-coordsvc-scopes: [viewer]
       x-coordsvc-binding: {covers: group, group: path.group}
       summary: Export a group with its checkpoints' former values
@@ -1206,7 +1193,6 @@ paths:
     post:
       tags: [workloads]
       operationId: importGroup
-      x-coordsvc-strict: true
       x-coordsvc-scopes: [operator]
       x-coordsvc-binding: {covers: group, group: path.group}
       x-coordsvc-audit: workload.import
@@ -1248,7 +1234,6 @@ paths:
     get:
       tags: [workloads]
       operationId: listFormerCheckpoints
-      x-coordsvc-strict: true
       x-coordsvc-scopes: [viewer, worker]
       x-coordsvc-binding: {covers: peers, group: path.group}
       summary: List the former values of a group's checkpoints
@@ -1290,7 +1275,6 @@ paths:
     post:
       tags: [workloads]
       operationId: undoCheckpoints
-      x-coordsvc-strict: true
       x-coordsvc-scopes: [operator]
       x-coordsvc-binding: {covers: group, group: path.group}
       x-coordsvc-audit: checkpoint.undo
@@ -1330,7 +1314,6 @@ paths:
     post:
       tags: [workloads]
       operationId: acceptCheckpoints
-      x-coordsvc-strict: true
       x-coordsvc-scopes: [operator]
       x-coordsvc-binding: {covers: group, group: path.group}
       x-coordsvc-audit: checkpoint.accept
@@ -1369,7 +1352,6 @@ paths:
     get:
       tags: [workloads]
       operationId: getCheckpoint
-      x-coordsvc-strict: true
       x-coordsvc-scopes: [viewer, worker]
       x-coordsvc-binding: {covers: peers, group: path.group}
       summary: Read a subscription's checkpoint
@@ -1393,7 +1375,6 @@ paths:
     put:
       tags: [workloads]
       operationId: setCheckpoint
-      x-coordsvc-strict: true
       x-coordsvc-scopes: [operator]
       x-coordsvc-binding: {covers: group, group: path.group}
       x-coordsvc-audit: checkpoint.set
@@ -1430,7 +1411,6 @@ paths:
     delete:
       tags: [workloads]
       operationId: clearCheckpoint
-      x-coordsvc-strict: true
       x-coordsvc-scopes: [operator]
       x-coordsvc-binding: {covers: group, group: path.group}
       x-coordsvc-audit: checkpoint.clear
@@ -1454,7 +1434,6 @@ paths:
     get:
       tags: [workloads]
       operationId: getPlacement
-      x-coordsvc-strict: true
       x-coordsvc-scopes: [viewer, worker]
       x-coordsvc-binding: {covers: peers, group: path.group}
       summary: Read a subscription, with its runs
@@ -1479,7 +1458,6 @@ paths:
     put:
       tags: [workloads]
       operationId: putMember
-      x-coordsvc-strict: true
       x-coordsvc-scopes: [operator, members]
       x-coordsvc-binding: {covers: group, group: path.group}
       x-coordsvc-repeatable: true
@@ -1517,7 +1495,6 @@ paths:
     delete:
       tags: [workloads]
       operationId: deleteMember
-      x-coordsvc-strict: true
       x-coordsvc-scopes: [operator, members]
       x-coordsvc-binding: {covers: group, group: path.group}
       x-coordsvc-audit: member.delete
@@ -1615,7 +1592,6 @@ paths:
     post:
       tags: [workloads]
       operationId: moveSubscription
-      x-coordsvc-strict: true
       x-coordsvc-scopes: [operator]
       x-coordsvc-binding: {covers: group, group: path.group}
       x-coordsvc-audit: subscription.move
@@ -1928,7 +1904,6 @@ paths:
     put:
       tags: [peers]
       operationId: cordonPeer
-      x-coordsvc-strict: true
       x-coordsvc-scopes: [operator]
       x-coordsvc-binding: {covers: group, group: query.group, default: default}
       x-coordsvc-audit: peer.cordon
@@ -1968,7 +1943,6 @@ paths:
     delete:
       tags: [peers]
       operationId: uncordonPeer
-      x-coordsvc-strict: true
       x-coordsvc-scopes: [operator]
       x-coordsvc-binding: {covers: group, group: query.group, default: default}
       x-coordsvc-audit: peer.uncordon
@@ -3207,7 +3181,6 @@ paths:
     get:
       tags: [leader]
       operationId: getBackup
-      x-coordsvc-strict: true
       x-coordsvc-scopes: [admin]
       x-coordsvc-binding: {covers: all}
       x-coordsvc-audit: store.backup
@@ -3270,7 +3243,6 @@ paths:
     get:
       tags: [workloads]
       operationId: getGroup
-      x-coordsvc-strict: true
       x-coordsvc-scopes: [viewer, worker]
       x-coordsvc-binding: {covers: peers, group: path.group}
       summary: Read a placed or watched group's settings, counts and health
@@ -3299,7 +3271,6 @@ paths:
     get:
       tags: [workloads]
       operationId: listGroupSubscriptions
-      x-coordsvc-strict: true
       x-coordsvc-scopes: [viewer, worker]
       x-coordsvc-binding: {covers: peers, group: path.group}
       summary: List a placed or watched group's subscriptions
@@ -3332,7 +3303,6 @@ paths:
     get:
       tags: [workloads]
       operationId: getGroupSubscription
-      x-coordsvc-strict: true
       x-coordsvc-scopes: [viewer, worker]
       x-coordsvc-binding: {covers: peers, group: path.group}
       summary: Read a placed or watched subscription, with its runs
@@ -3515,7 +3485,6 @@ paths:
     get:
       tags: [audit]
       operationId: listAudit
-      x-coordsvc-strict: true
       x-coordsvc-scopes: [viewer]
       x-coordsvc-binding: {covers: group, group: query.group, narrows: true}
       summary: List the changes that operators made
@@ -6472,6 +6441,7 @@ components:
         ready: {type: boolean}
         reason: {type: string, nullable: true, description: "Why the part is not ready, and how to fix that. It is null while the part is ready."}
         caution: {type: string, description: "A dangerous setting of the store or the bus, and how to fix it."}
+        loses_data: {type: boolean, description: 'True for a store whose server loses confirmed changes when it restarts. `caution` has the remedy.'}
         overload: {type: string, description: 'Present for the store while changes wait for over a second. It has the delay and the remedy.'}
         filling: {type: string, description: 'Present while the store uses 70% of its limit or more. It has the size and the remedy.'}
         since: {type: string, format: date-time, nullable: true, description: 'When its state last changed.'}
@@ -6812,12 +6782,14 @@ components:
       required: [id, url, event_types, groups, headers, description, enabled, disabled_reason, disabled_at, created_at, updated_at, old_secret_expires_at, counts]
       properties:
         id: {type: string, description: 'The webhook''s id.'}
-        url: {type: string, description: 'The endpoint''s URL. A password in it is not shown. With a format, only its host is.'}
+        url: {type: string, description: 'The endpoint''s URL. Only its host is shown, unless you may edit the webhook and it has no format. A password is never shown.'}
         format: {type: string, nullable: true, description: '`slack`, `teams`, `pagerduty`, `template` or `ping`. Without one, it receives the events. More may be added.'}
         template: {type: string, description: 'The body of the format `template`. Only an admin sees it.'}
         remind_every_seconds: {type: number, format: double, description: 'The time between reminders, if it has any.'}
         concurrency: {type: integer, description: 'How many calls may run at once, if it has chosen that.'}
         broken_since: {type: string, format: date-time, description: 'Set while it has the alarm `webhook.broken`.'}
+        broken_reason: {type: string, description: 'Why it has that alarm, and what to do.'}
+        added_by: {type: string, description: 'The name of the token or the person who registered it, if that is known.'}
         paused_until: {type: string, format: date-time, description: 'Set while it is not called, because its receiver has sent `Retry-After`.'}
         pinged_at: {type: string, format: date-time, description: 'With the format `ping`, the time of the last call.'}
         event_types:

@@ -3,6 +3,7 @@ package client
 import (
 	"cmp"
 	"context"
+	"reflect"
 	"sync"
 	"time"
 )
@@ -52,6 +53,9 @@ func withResultSaved[T any](step func(context.Context, *Share, T) (T, error)) Ha
 			return err
 		}
 		after, err := encodeCheckpoint(next)
+		if err == nil {
+			err = checkComesBack(reflect.ValueOf(&next).Elem(), "checkpoint", false)
+		}
 		if err != nil {
 			return err
 		}

@@ -208,3 +208,29 @@ func TestStep_LeavesPlainSavesTheirTurnOnASlowStore(t *testing.T) {
 		assert.Equal(t, "7", s.newestValue())
 	})
 }
+
+func returning[T any](t *testing.T, next T) error {
+	t.Helper()
+	var first T
+	_, err := client.TryStep(t.Context(), &client.Share{}, first,
+		func(context.Context, *client.Share, T) (T, error) { return next, nil })
+	return err
+}
+
+func TestTryStep_FailsIfTheNextStepWouldMisreadTheCheckpoint(t *testing.T) {
+	type hidden struct{ after int }
+	type typed struct {
+		Since   time.Time
+		Offsets map[int]int64
+		Seen    map[string]struct{}
+		Extra   any
+		cache   int
+	}
+	assert.NoError(t, returning(t, &typed{
+		Since: time.Now(), Offsets: map[int]int64{0: 10}, Seen: map[string]struct{}{"a": {}},
+		Extra: object{"n": []any{1, "a", nil}}, cache: 1,
+	}))
+	assert.ErrorContains(t, returning(t, hidden{after: 1}), "checkpoint would come back empty")
+	assert.ErrorContains(t, returning(t, object{"since": time.Now()}), "checkpoint[since] is a time.Time")
+	assert.ErrorContains(t, returning(t, typed{Extra: map[int]int{0: 10}}), "checkpoint.Extra is a map[int]int")
+}

@@ -179,14 +179,12 @@ func (m *managedAgent) watchPreemption(ctx context.Context) {
 func (m *managedAgent) start(values map[string]string, moreEnviron ...string) (*child, error) {
 	o := m.opts
 	environ := slices.Concat(m.opts.Environ, moreEnviron)
-	var pairs []string
 	for name, value := range values {
-		pairs = append(pairs, "{"+name+"}", value)
 		environ = append(environ, "COORDSVC_"+strings.ToUpper(name)+"="+value)
 	}
-	o.Command = slices.Clone(o.Command)
-	for i, argument := range o.Command {
-		o.Command[i] = strings.NewReplacer(pairs...).Replace(argument)
+	var err error
+	if o.Command, err = fillPlaceholders(o.Command, values); err != nil {
+		return nil, err
 	}
 	m.mu.Lock()
 	stopsBefore := len(m.forwardedStops)

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"os"
 	"regexp"
-	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -43,27 +42,38 @@ func TestRunNeedsOnlyTheDocumentedPermissionsAndLeavesNothingUnroutable(t *testi
 	require.NoError(t, err)
 	queues := ctl(t, broker, "list_queues", "name", "type", "consumers", "arguments")
 	assert.Contains(t, queues, p.probes+"\tclassic\t1")
-	assert.Contains(t, queues, r.shutdownQueue()+"\tclassic")
+	assert.Contains(t, queues, r.shutdownQueue()+"\t"+queueTypeOn(t, broker))
+}
+
+// queueTypeOn returns the type of the shared queues that coordsvc must create on a broker.
+func queueTypeOn(t *testing.T, broker *engine.RabbitMQ) string {
+	t.Helper()
+	if strings.HasPrefix(strings.TrimSpace(ctl(t, broker, "version")), "3.") {
+		return "classic"
+	}
+	return "quorum"
+}
+
+func TestDeclareKeepsAnExistingClassicQueue(t *testing.T) {
+	broker, name := engine.SharedRabbitMQ(t), unique(t)
+	w := newWorker(t, broker.URL(1))
+	queue, err := w.ch.QueueDeclare("coordsvc."+name+".shutdown", true, false, false, false, nil)
+	require.NoError(t, err)
+	r := up(t, broker.URL(1), name, "replica-a", nil)
+	w.publish(name, model.TopicShutdown, leaving("worker"))
+	await(t, "the shutdown", r.shutdowns)
+	assert.Contains(t, ctl(t, broker, "list_queues", "name", "type"), queue.Name+"\tclassic")
 }
 
 // RabbitMQ 4 drops a message of a quorum queue after 20 deliveries, unless the queue has another limit.
-func TestDeclareUsesTheDocumentedQuorumQueueWhichKeepsARedeliveredShutdown(t *testing.T) {
-	manual, err := os.ReadFile("../../docs/integrate/buses.md")
-	require.NoError(t, err)
-	found := regexp.MustCompile(`x-delivery-limit: (\d+)`).FindSubmatch(manual)
-	require.Len(t, found, 2)
-	limit, err := strconv.Atoi(string(found[1]))
-	require.NoError(t, err)
+func TestDeclareCreatesAQueueThatKeepsARedeliveredShutdown(t *testing.T) {
 	broker, name := engine.SharedRabbitMQ(t).URL(1), unique(t)
 	w := newWorker(t, broker)
-	queue, err := w.ch.QueueDeclare("coordsvc."+name+".shutdown", true, false, false, false,
-		amqp.Table{"x-queue-type": "quorum", "x-delivery-limit": limit, "x-overflow": "reject-publish"})
-	require.NoError(t, err)
 	up(t, broker, name, "replica-a", nil).stop()
 	w.publish(name, model.TopicShutdown, leaving("worker"))
 	for range 25 {
 		eventually(t, "a delivery", func() bool {
-			d, some, err := w.ch.Get(queue.Name, false)
+			d, some, err := w.ch.Get("coordsvc."+name+".shutdown", false)
 			return err == nil && some && d.Reject(true) == nil
 		})
 	}
@@ -71,8 +81,8 @@ func TestDeclareUsesTheDocumentedQuorumQueueWhichKeepsARedeliveredShutdown(t *te
 }
 
 func TestOpenAsksForTheDocumentedHeartbeat(t *testing.T) {
-	for _, want := range []time.Duration{time.Second, 2 * time.Second} {
-		b := offline(t, func(o *Options) { o.URL, o.Silence = engine.SharedRabbitMQ(t).URL(1), 3*want })
+	for _, want := range []time.Duration{2 * time.Second, 4 * time.Second} {
+		b := offline(t, func(o *Options) { o.URL, o.Silence = engine.SharedRabbitMQ(t).URL(1), want*3/2 })
 		conn, err := b.open(t.Context(), "test", func(*amqp.Connection) error { return nil })
 		require.NoError(t, err)
 		assert.Equal(t, want, conn.Config.Heartbeat)

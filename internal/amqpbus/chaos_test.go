@@ -5,7 +5,6 @@ package amqpbus
 import (
 	"testing"
 
-	amqp "github.com/rabbitmq/amqp091-go"
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/internal/model"
@@ -26,9 +25,8 @@ func TestRun_SurvivesTheLossOfANode(t *testing.T) {
 		t.Run(how, func(t *testing.T) {
 			cluster := engine.StartRabbitMQ(t, 3)
 			operator := newWorker(t, cluster.URL(1))
-			for _, name := range []string{"coordsvc.quorum.shutdown", "coordsvc.quorum.dead-letter"} {
-				_, err := operator.ch.QueueDeclare(name, true, false, false, false,
-					amqp.Table{"x-queue-type": "quorum", "x-delivery-limit": 2147483647})
+			for _, name := range []string{"coordsvc.classic.shutdown", "coordsvc.classic.dead-letter"} {
+				_, err := operator.ch.QueueDeclare(name, true, false, false, false, nil)
 				require.NoError(t, err)
 			}
 			former := []*replica{

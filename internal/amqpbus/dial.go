@@ -29,8 +29,8 @@ func (b *Bus) open(
 	defer cancel()
 	keep := func() bool { return true }
 	config := amqp.Config{
-		// The library closes the connection after three missed heartbeats.
-		Heartbeat:  max(b.options.Silence/3, time.Second),
+		// The library closes the connection after one and a half times this much silence.
+		Heartbeat:  b.options.Silence * 2 / 3,
 		Locale:     "en_US",
 		Properties: amqp.NewConnectionProperties(),
 		Dial: func(network, address string) (net.Conn, error) {

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"iter"
 	"maps"
+	"math"
+	"strconv"
 	"strings"
 	"time"
 
@@ -183,16 +185,22 @@ func (b *Bus) declareExchange(conn *amqp.Connection, name string) error {
 	return nil
 }
 
-// declareQueue declares a durable queue, or accepts an existing one with other arguments. It does not ask for a quorum
-// queue: on a single node, one can stay without a leader after the broker is killed (seen on RabbitMQ 3.10.8).
-func (b *Bus) declareQueue(conn *amqp.Connection, name string, arguments amqp.Table) error {
-	conflict, err := declareOrFind(conn, func(ch *amqp.Channel) error {
-		_, err := ch.QueueDeclare(name, true, false, false, false, arguments)
-		return err
-	}, func(ch *amqp.Channel) error {
-		_, err := ch.QueueDeclarePassive(name, true, false, false, false, nil)
-		return err
-	})
+// declareQueue declares a durable queue, or accepts an existing one with other arguments. It asks for a quorum queue,
+// because a classic one loses what is published while its node is down.
+func (b *Bus) declareQueue(conn *amqp.Connection, name string, limits amqp.Table) error {
+	declare := func(arguments amqp.Table) (conflict string, _ error) {
+		return declareOrFind(conn, func(ch *amqp.Channel) error {
+			_, err := ch.QueueDeclare(name, true, false, false, false, arguments)
+			return err
+		}, func(ch *amqp.Channel) error {
+			_, err := ch.QueueDeclarePassive(name, true, false, false, false, nil)
+			return err
+		})
+	}
+	conflict, err := declare(withBestType(limits, conn.Properties))
+	if conflict != "" { // an existing classic queue with these limits is no reason for a warning
+		conflict, err = declare(limits)
+	}
 	if err != nil {
 		return fmt.Errorf("declare queue %q: %w", name, err)
 	}
@@ -200,6 +208,20 @@ func (b *Bus) declareQueue(conn *amqp.Connection, name string, arguments amqp.Ta
 		b.options.Logger.Warn("cannot declare the queue; using the existing one", "queue", name, "conflict", conflict)
 	}
 	return nil
+}
+
+// withBestType adds the arguments of a quorum queue, unless the broker is older than RabbitMQ 4. On a single node of
+// 3.10, such a queue can stay without a leader after the broker is killed.
+func withBestType(limits, broker amqp.Table) amqp.Table {
+	version, _ := broker["version"].(string)
+	series, _, _ := strings.Cut(version, ".")
+	if major, _ := strconv.Atoi(series); major < 4 {
+		return limits
+	}
+	// Without a delivery limit, RabbitMQ drops a message after 20 deliveries.
+	arguments := amqp.Table{"x-queue-type": "quorum", "x-delivery-limit": int32(math.MaxInt32)}
+	maps.Copy(arguments, limits)
+	return arguments
 }
 
 // declareOrFind declares an exchange or a queue. If it exists with other properties, or if this user may use it but not

@@ -82,7 +82,7 @@ func (b *bodyReader) Bind(into any, c echo.Context) error {
 		}
 		return err
 	}
-	if err := names.checkObject(c.Response().Header(), "", buf.data); err != nil {
+	if err := names.checkObject("", buf.data); err != nil {
 		c.Set(nearMissKey, err)
 	}
 	return wire.Unmarshal(buf.data, into)

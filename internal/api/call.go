@@ -37,10 +37,11 @@ func (a *API) applyContract(next apigen.StrictHandlerFunc, operation string) api
 	}
 }
 
-// checkParameters rejects a filter value outside its enumeration, which would silently match nothing. It also rejects a
-// limit of 0, which would be taken for the default.
+// checkParameters rejects a filter value outside its enumeration, which would silently match nothing. It also rejects an
+// empty filter, which would match everything, and a limit of 0, which would be taken for the default.
 func (a *API) checkParameters(operation string, params reflect.Value) error {
-	for _, p := range a.opts.Spec.Calls[operation].Parameters {
+	call := a.opts.Spec.Calls[operation]
+	for _, p := range call.Parameters {
 		given := reflect.Indirect(jsonField(params, p.Name))
 		schema := p.Schema
 		if !given.IsValid() {
@@ -48,6 +49,10 @@ func (a *API) checkParameters(operation string, params reflect.Value) error {
 		}
 		if p.Name == "limit" && given.IsZero() {
 			return model.Invalid("/limit", "is 0; it must be from 1 to 1000")
+		}
+		isFilter := p.Name == "group" || p.Name == "instance_id" || p.Name == "subscription"
+		if isFilter && strings.TrimSpace(given.String()) == "" && forOperators(call) {
+			return model.Invalid("/"+p.Name, "is empty; set it or leave it out")
 		}
 		if schema.Items != nil {
 			schema = schema.Items

@@ -16,6 +16,9 @@ import (
 
 // events handles GET /v1/events. It sends a stream if the client accepts only that, and otherwise a page of JSON.
 func (a *API) events(w http.ResponseWriter, r *http.Request, params apigen.ListEventsParams) error {
+	if err := a.checkParameters(opEvents, reflect.ValueOf(params)); err != nil {
+		return err
+	}
 	source := a.readerOf(r.Context())
 	filter := query.EventQuery{
 		Types: wire.Value(params.Type), Group: wire.Value(params.Group), InstanceID: wire.Value(params.InstanceID),
@@ -27,9 +30,6 @@ func (a *API) events(w http.ResponseWriter, r *http.Request, params apigen.ListE
 			return err
 		}
 		return a.stream(w, r, source.StreamFilter(filter), after)
-	}
-	if err := a.checkParameters(opEvents, reflect.ValueOf(params)); err != nil {
-		return err
 	}
 	var wrong wire.Fields
 	filter.Since = wrong.Time("/since", restorePlusSign(params.Since))

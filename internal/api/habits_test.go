@@ -34,7 +34,7 @@ func TestNoSuchPath_NamesThePathOfAWorkersMessage(t *testing.T) {
 	}
 }
 
-func TestPostShutdown_WarnsOfAWorkerInAnotherGroupThatTheCallerMaySee(t *testing.T) {
+func TestPostShutdown_NamesTheWorkersGroupIfTheCallerMaySeeIt(t *testing.T) {
 	t.Parallel()
 	g := startGuarded(t)
 	both := bearer(g.token(auth.Worker, []string{"billing", "default"}, nil))
@@ -42,12 +42,18 @@ func TestPostShutdown_WarnsOfAWorkerInAnotherGroupThatTheCallerMaySee(t *testing
 	g.want(200, "POST", "/v1/heartbeats", `{"group":"billing","instance_id":"w"}`, both...)
 
 	const warning = "w sends its heartbeats to the group billing, but this notification is for the group default."
-	got := g.want(202, "POST", "/v1/shutdowns", `{"instance_id":"w","intent":"graceful"}`, both...)
+	got := g.want(422, "POST", "/v1/shutdowns", `{"instance_id":"w","intent":"graceful"}`, both...)
+	assert.Contains(t, string(got.body), `is a worker of the group \"billing\"`)
+	g.want(404, "GET", "/v1/peers/w", nil, bearer(g.token(auth.Viewer, nil, nil))...)
+
+	got = g.want(202, "POST", "/v1/shutdowns", `{"group":"default","instance_id":"w","intent":"graceful"}`, both...)
 	assert.Contains(t, string(got.body), `"warnings":["`+warning)
 	assert.Contains(t, got.header.Get("Warning"), warning)
 
 	got = g.want(202, "POST", "/v1/shutdowns", `{"group":"mail","instance_id":"w","intent":"graceful"}`, stranger...)
 	assert.NotContains(t, string(got.body), "billing")
+	g.want(202, "POST", "/v1/shutdowns", `{"instance_id":"w","intent":"graceful"}`,
+		bearer(g.token(auth.Worker, []string{"default"}, nil))...)
 	got = g.want(202, "POST", "/v1/shutdowns", `{"group":"billing","instance_id":"w","intent":"graceful"}`, both...)
 	assert.NotContains(t, string(got.body), "warnings")
 }

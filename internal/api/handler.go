@@ -185,7 +185,7 @@ func (a *API) route(w *recorder, r *http.Request) {
 		return
 	}
 	names := a.bodies.knownNames[r.Method+c.Path()]
-	if name, detail := names.checkQuery(w.Header(), r.URL.RawQuery); name != "" {
+	if name, detail := names.checkQuery(r.URL.RawQuery); name != "" {
 		a.send(w, r, newErrorResponse("bad-parameter", fmt.Sprintf("The parameter %s %s", name, detail)),
 			model.ErrInvalid)
 		return

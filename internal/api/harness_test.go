@@ -11,6 +11,7 @@ import (
 	"log/slog"
 	"net/http"
 	"net/http/httptest"
+	"net/netip"
 	"strings"
 	"sync"
 	"testing"
@@ -126,7 +127,9 @@ func startWith(t *testing.T, with setup) *harness {
 	}
 	c = coordinator.New(options)
 	h.service = c
-	hooks := webhook.New(c, webhook.Options{Elector: elector})
+	hooks := webhook.New(c, webhook.Options{
+		Elector: elector, AllowNetworks: []netip.Prefix{netip.MustParsePrefix("127.0.0.1/32")},
+	})
 	run(t, elector.Run, c.Run, hooks.Run)
 
 	shared, err := readCalls()

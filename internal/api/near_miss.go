@@ -18,9 +18,8 @@ import (
 )
 
 // Unknown keys are ignored, so that a newer client works with an older service. But an operator who mistypes a key
-// would then get something other than what they asked for. So an operator's call warns of a "near miss", a name that
-// resembles a known one. The call fails if that name would have limited a change, such as the end of a pause, or if the
-// contract marks the call as strict. Workers' calls only warn, as on a bus: see wire.UnmarshalWithTypos.
+// would then get something other than what they asked for. So an operator's call fails on a "near miss", a name that
+// resembles a known one. Workers' calls only warn, as on a bus: see wire.UnmarshalWithTypos.
 
 // nearMissKey is the key in Echo's context for a mistyped key's error, which is sent only after the caller's access has
 // been checked.
@@ -38,8 +37,8 @@ type knownNames struct {
 	closed bool
 	// changes is true if the call changes something.
 	changes bool
-	// strict is true if every typo fails the call. pauses is true for a call that pauses subscriptions.
-	strict, pauses bool
+	// pauses is true for a call that pauses subscriptions.
+	pauses bool
 }
 
 // knownNamesByRoute returns the known names of each operator's call, by method and route.
@@ -63,29 +62,28 @@ func knownNamesOf(call *contract.Call) *knownNames {
 	v := &knownNames{
 		parameters: mapSlice(call.Query(), func(p *contract.Parameter) string { return p.Name }),
 		keys:       body.Keys(), responseKeys: call.ResponseKeys(), items: map[string]*knownNames{},
-		changes: call.Method != http.MethodGet, strict: call.Strict, pauses: strings.HasSuffix(call.Path, "/pause"),
+		changes: call.Method != http.MethodGet, pauses: strings.HasSuffix(call.Path, "/pause"),
 	}
 	v.closed = len(v.keys) > 0 && body.MaxProperties != nil
 	for _, key := range v.keys {
 		if keys := body.Properties[key].Items.Keys(); len(keys) > 0 {
-			v.items[key] = &knownNames{keys: keys, strict: call.Strict}
+			v.items[key] = &knownNames{keys: keys}
 		}
 	}
 	return v
 }
 
-// checkQuery looks for mistyped query parameters. It returns the first one that must fail the request, and adds
-// warnings about the others to the response's header. v is nil for a worker's call.
-func (v *knownNames) checkQuery(response http.Header, raw string) (name, detail string) {
+// checkQuery returns the first query parameter that is mistyped. v is nil for a worker's call.
+func (v *knownNames) checkQuery(raw string) (name, detail string) {
 	if v == nil || raw == "" {
 		return "", ""
 	}
 	query, _ := url.ParseQuery(raw) // serve has checked it
-	return v.nearMiss(response, slices.Sorted(maps.Keys(query)), v.parameters)
+	return v.nearMiss(slices.Sorted(maps.Keys(query)), v.parameters)
 }
 
 // checkObject is like checkQuery, for the keys of a JSON body. It leaves other mistakes to the decoder.
-func (v *knownNames) checkObject(response http.Header, pointer string, body []byte) error {
+func (v *knownNames) checkObject(pointer string, body []byte) error {
 	var object map[string]jsontext.Value
 	if json.Unmarshal(body, &object, jsontext.AllowDuplicateNames(true)) != nil {
 		return nil //nolint:nilerr // the decoder words it better
@@ -93,14 +91,14 @@ func (v *knownNames) checkObject(response http.Header, pointer string, body []by
 	maps.DeleteFunc(object, func(key string, _ jsontext.Value) bool {
 		return slices.Contains(v.responseKeys, key) && !slices.Contains(v.keys, key)
 	})
-	if key, detail := v.nearMiss(response, slices.Sorted(maps.Keys(object)), v.keys); key != "" {
+	if key, detail := v.nearMiss(slices.Sorted(maps.Keys(object)), v.keys); key != "" {
 		return model.Invalid(pointer+"/"+strings.NewReplacer("~", "~0", "/", "~1").Replace(key), detail)
 	}
 	for key, item := range v.items {
 		var list []jsontext.Value
 		_ = json.Unmarshal(object[key], &list, jsontext.AllowDuplicateNames(true)) // it may be absent
 		for i, text := range list[:min(len(list), maxCompared)] {
-			if err := item.checkObject(response, pointer+"/"+key+"/"+strconv.Itoa(i), text); err != nil {
+			if err := item.checkObject(pointer+"/"+key+"/"+strconv.Itoa(i), text); err != nil {
 				return err
 			}
 		}
@@ -111,21 +109,19 @@ func (v *knownNames) checkObject(response http.Header, pointer string, body []by
 // maxCompared limits how many unknown names of one request are compared with the known ones.
 const maxCompared = 100
 
-// These names restrict what a call changes, so a typo in them must fail the call.
+// These names restrict what a call changes, so the call also fails if they are in the wrong place.
 const dryRun, pauseDuration = "dry_run", "duration_seconds"
 
 // nearMiss finds a given name that is probably a typo of a known one.
-func (v *knownNames) nearMiss(response http.Header, given, known []string) (name, detail string) {
+func (v *knownNames) nearMiss(given, known []string) (name, detail string) {
 	for _, name := range given[:min(len(given), maxCompared)] {
 		if slices.Contains(known, name) {
 			continue
 		}
 		meant := spelling.IntendedKey(name, given, known)
 		switch misplaced := v.misplaced(name); {
-		case meant != "" && (v.strict || v.restrictsChange(meant)):
-			return name, spelling.NotKnown(meant)
 		case meant != "":
-			addWarning(response, spelling.IgnoredKey(name, meant))
+			return name, spelling.NotKnown(meant)
 		case misplaced != "":
 			return name, misplaced
 		case v.closed && slices.Equal(known, v.keys):
@@ -133,11 +129,6 @@ func (v *knownNames) nearMiss(response http.Header, given, known []string) (name
 		}
 	}
 	return "", ""
-}
-
-// restrictsChange reports whether a key or parameter restricts a change, so that ignoring a typo of it would do harm.
-func (v *knownNames) restrictsChange(name string) bool {
-	return name == dryRun || name == pauseDuration && v.pauses
 }
 
 // misplaced returns an explanation if a name such as dry_run was sent to a call or in a place where it has no effect.

@@ -36,25 +36,31 @@ func TestNearMiss_OperatorsCallsNameTheRightSpellingAndChangeNothing(t *testing.
 	assert.JSONEq(t, string(before), string(h.want(http.StatusOK, http.MethodGet, "/v1/workloads/g", nil).body))
 }
 
-func TestNearMiss_WhatAReleaseAcceptedGetsAWarning(t *testing.T) {
+func TestNearMiss_FailsEveryCallOfAnOperator(t *testing.T) {
+	t.Parallel()
+	h := start(t)
+	for _, c := range []struct {
+		status                    int
+		method, path, body, cause string
+	}{
+		{422, "PUT", "/v1/workloads/g", `{"subscriptions":[],"alert_after":"5m"}`, "mean alert_after_seconds"},
+		{422, "POST", "/v1/webhooks", `{"url":"http://127.0.0.1:1","grops":["g"]}`, "mean groups"},
+		{422, "POST", "/v1/silences", `{"grop":"g","instance_id":"*","reason":"x","duration_seconds":1}`, "mean group"},
+		{400, "GET", "/v1/orphans?status=open", "", "mean state"},
+		{422, "GET", "/v1/events?since=yesterday", "", "RFC 3339"},
+		{422, "GET", "/v1/events?group=", "", "is empty"},
+		{422, "GET", "/v1/orphans?subscription=%20", "", "is empty"},
+	} {
+		assert.Contains(t, string(h.want(c.status, c.method, c.path, c.body).body), c.cause, c)
+	}
+}
+
+func TestCreateAssignment_WarnsOfAPlacedWorker(t *testing.T) {
 	t.Parallel()
 	h := start(t)
 	h.want(http.StatusOK, http.MethodPost, "/v1/heartbeats", `{"instance_id":"a","incarnation":"1","can_serve":["s"]}`)
-	for _, c := range []struct {
-		status                      int
-		method, path, body, warning string
-	}{
-		{200, "PUT", "/v1/workloads/g", `{"subscriptions":[],"alert_after":"5m"}`, "mean alert_after_seconds"},
-		{200, "PUT", "/v1/workloads/g", `{"subscriptions":[],"when_cutoff":"stop"}`, "mean when_cut_off"},
-		{201, "POST", "/v1/webhooks", `{"url":"http://127.0.0.1:1","active":true}`, "mean enabled"},
-		{201, "POST", "/v1/silences", `{"group":"g","reason":"x","duration_seconds":1,"instance":"a"}`, "mean instance_id"},
-		{200, "GET", "/v1/orphans?status=open", "", `299 - "status is not known; did you mean state? It was ignored."`},
-		{200, "GET", "/v1/peers?gr%0Aoup=g", "", "gr?oup is not known"},
-		{201, "POST", "/v1/assignments", `{"target_instance_id":"a","subscriptions":["s"]}`, "ignores assignments"},
-	} {
-		assert.Contains(t, h.want(c.status, c.method, c.path, c.body).header.Get("Warning"), c.warning, c)
-	}
-	h.want(422, "GET", "/v1/events?since=yesterday", "")
+	got := h.want(http.StatusCreated, "POST", "/v1/assignments", `{"target_instance_id":"a","subscriptions":["s"]}`)
+	assert.Contains(t, got.header.Get("Warning"), "ignores assignments")
 }
 
 func TestNearMiss_OtherUnknownNamesStayIgnored(t *testing.T) {

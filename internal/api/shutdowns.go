@@ -50,6 +50,7 @@ func shutdownMessage(b *apigen.ShutdownRequest, typos []string) (model.Shutdown,
 	var wrong wire.Fields
 	n := model.Shutdown{
 		Group:                wrong.Group(b.Group),
+		GroupOmitted:         b.Group == nil,
 		InstanceID:           b.InstanceID,
 		Intent:               model.Intent(b.Intent),
 		InitiatedAt:          wrong.Time("/initiated_at", b.InitiatedAt),

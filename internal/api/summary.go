@@ -111,5 +111,6 @@ func part(p model.PartHealth) apigen.Part {
 	return apigen.Part{
 		Name: p.Name, Kind: p.Kind, Ready: p.Ready, Reason: orNull(p.Reason), Since: timeOrNull(p.Since),
 		Caution: orNull(p.Caution), Filling: orNull(p.Fill.Warning()), Overload: orNull(p.OverloadWarning()),
+		LosesData: orNull(p.Forgets),
 	}
 }

@@ -101,8 +101,8 @@ func (h *handlers) mayChangeWebhook(ctx context.Context, webhookID string) bool 
 	return p.Scope.Allows(auth.Admin)
 }
 
-// webhookResponse converts a webhook for a response. Only a caller who may change the URL sees its user and query,
-// because those often hold keys.
+// webhookResponse converts a webhook for a response. Only a caller who may change the URL sees more than its host,
+// because the rest often holds a key.
 func (h *handlers) webhookResponse(ctx context.Context, w webhook.Webhook) apigen.Webhook {
 	if h.mayChangeWebhook(ctx, w.ID) {
 		w.URL = w.AdminURL
@@ -118,6 +118,8 @@ func (h *handlers) webhookResponse(ctx context.Context, w webhook.Webhook) apige
 		Concurrency:        orNull(w.Concurrency),
 		PingedAt:           timeOrNull(w.PingedAt),
 		BrokenSince:        timeOrNull(w.BrokenSince),
+		BrokenReason:       orNull(w.BrokenReason),
+		AddedBy:            orNull(w.AddedBy),
 		PausedUntil:        timeOrNull(w.PausedUntil),
 		EventTypes:         orEmpty(w.EventTypes),
 		Groups:             orEmpty(w.Groups),

@@ -69,9 +69,6 @@ func serveWithoutBasePath(next http.Handler, base string) http.Handler {
 // behindProxies takes the client's address and the requested host from the headers of trusted proxies. It ignores those
 // headers from other senders.
 func behindProxies(next http.Handler, trusted []netip.Prefix) http.Handler {
-	if len(trusted) == 0 {
-		return next
-	}
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if !cluster.IsForwarded(r) && fromProxy(r.RemoteAddr, trusted) {
 			r = clientRequest(r, trusted)

@@ -72,6 +72,7 @@ func exported(t *testing.T) string {
 		"subscriptions": []string{"s"}, "work": map[string]any{"s": map[string]any{"behind_seconds": 2.5}},
 	})
 	s.call(http.MethodPut, "/v1/workloads/orders", map[string]any{"subscriptions": []string{"over-the-quota"}})
+	s.call(http.MethodPut, "/v1/workloads/quiet", map[string]any{"subscriptions": []string{"s"}})
 	text := s.text("/metrics")
 	s.end()
 	require.True(t, slices.ContainsFunc(strings.Split(text, "\n"), func(line string) bool {

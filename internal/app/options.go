@@ -30,6 +30,8 @@ type Options struct {
 	OIDC     issuers.Provider
 	// InsecureNoAuth allows a listener beyond loopback without authentication.
 	InsecureNoAuth bool
+	// AllowedHosts are patterns for the host names that the service serves beside its own: see requireKnownHost.
+	AllowedHosts []string
 
 	TLS TLSOptions
 

@@ -48,7 +48,11 @@ func Run(ctx context.Context, o Options) error {
 		}
 		return errors.Join(err, listener.Close())
 	}
-	handler := behindProxies(serveWithoutBasePath(p.replica, o.BasePath), o.TrustedProxies)
+	handler := serveWithoutBasePath(p.replica, o.BasePath)
+	if len(o.TrustedProxies) > 0 { // a proxy may name another host, so both are checked
+		handler = behindProxies(requireKnownHost(handler, &o), o.TrustedProxies)
+	}
+	handler = requireKnownHost(handler, &o)
 	r := &runningService{parts: p, server: NewServer(handler, p.log), failed: make(chan error, 1)}
 	r.listener = limitConnections(r.server, listener, &connLimiter{
 		basePath:    o.BasePath,

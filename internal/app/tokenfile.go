@@ -31,6 +31,7 @@ func (f auditedFile) Entries() map[string]audit.TokenFileEntry {
 	for _, id := range tokens.Identities() {
 		c := credential("identity", id.Principal)
 		c.Claims = id.Conditions()
+		c.TrustsEmail = id.TrustsEmail
 		key := id.Key
 		if _, taken := entries[key]; taken { // several entries may have the same claims with different scopes
 			key += "-" + c.Scope

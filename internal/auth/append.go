@@ -12,8 +12,11 @@ import (
 	"slices"
 	"strings"
 	"time"
+	"unicode/utf8"
 
 	"go.yaml.in/yaml/v3"
+
+	"github.com/coordsvc/coordsvc/internal/model/plaintext"
 )
 
 // fileHeader is the beginning of a new token file.
@@ -41,6 +44,9 @@ func Append(path string, e Entry) (string, error) {
 	err := rewriteFile(path, func(old []byte) ([]byte, error) {
 		if len(old) == 0 {
 			old = []byte(fileHeader)
+		}
+		if !utf8.Valid(old) { // UTF-16 is written back as UTF-8
+			old = plaintext.Decode(old)
 		}
 		return withEntry(path, old, added)
 	})

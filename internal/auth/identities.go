@@ -20,6 +20,8 @@ type Identity struct {
 	Issuer, Audience string
 	// Claims maps each required claim to patterns, of which one must match.
 	Claims map[string][]string
+	// TrustsEmail is true if the claim email counts although the token does not say that it is verified.
+	TrustsEmail bool
 	// Key is a hash that identifies the entry. It covers the issuer, the audience and the claims, but not the rights.
 	Key string
 }
@@ -77,11 +79,13 @@ func (d *decoder) readIdentity(node *yaml.Node) (id Identity, key string) {
 			}
 		case "audience":
 			id.Audience = d.text("audience", p.value)
+		case "trust_email":
+			id.TrustsEmail = d.readBool(p)
 		case "claims":
 			id.Claims = d.claims(p.value)
 		default:
-			d.addError(p.key, "%s is not a key of an identity; the keys are issuer, audience, claims, scope, groups, "+
-				"group_patterns and rate_limit", quoted(p.key.Value))
+			d.addError(p.key, "%s is not a key of an identity; the keys are issuer, audience, claims, trust_email, "+
+				"scope, groups, group_patterns and rate_limit", quoted(p.key.Value))
 		}
 	}
 	d.require(node, fields, "claims", "scope")

@@ -93,9 +93,8 @@ func findOverlap(identities []Identity) []lineError {
 
 // includes reports whether p may do all that the other principal may, in all of its groups.
 func (p Principal) includes(other Principal) bool {
-	lacksGroup := func(group string) bool { return !p.Team().Has(group) }
 	lacksPattern := func(pattern string) bool { return !slices.Contains(p.GroupPatterns, pattern) }
-	hasGroups := other.Team().Restricted() && !slices.ContainsFunc(other.Groups, lacksGroup) &&
+	hasGroups := other.Team().Restricted() && p.Team().HasAll(other.Groups) &&
 		!slices.ContainsFunc(other.GroupPatterns, lacksPattern)
 	return p.Scope.Allows(other.Scope) && (hasGroups || !p.Team().Restricted())
 }

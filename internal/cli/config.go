@@ -1,8 +1,11 @@
 package cli
 
 import (
+	"errors"
+
 	"github.com/spf13/cobra"
 
+	"github.com/coordsvc/coordsvc/internal/auth"
 	"github.com/coordsvc/coordsvc/internal/cli/settings"
 )
 
@@ -20,6 +23,10 @@ func configCommand(s *streams) *cobra.Command {
 			config, err := s.load(flags)
 			if err != nil {
 				return err
+			}
+			// The file may be absent, because people also check the settings of another machine.
+			if _, err := auth.Load(config.Options.AuthFile); errors.As(err, new(*auth.InvalidError)) {
+				return usageError("%w", err)
 			}
 			if output.json {
 				items := []map[string]string{}

@@ -6,7 +6,6 @@ import (
 	"net/http"
 	"net/url"
 	"slices"
-	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -71,7 +70,6 @@ func (f *clientFlags) lacksGroup(ctx context.Context, group string) bool {
 
 // groupsIn parses the values of a --group filter. It returns nil for all groups.
 func (f *clientFlags) groupsIn(ctx context.Context, typed []string) []string {
-	typed = slices.DeleteFunc(typed, func(text string) bool { return strings.TrimSpace(text) == "" })
 	return splitNames(typed, func(group string) bool { return !f.lacksGroup(ctx, group) })
 }
 

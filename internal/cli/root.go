@@ -68,7 +68,7 @@ failing · 7 status --check found a problem. The agent exits with its program's 
 	root.SetErr(s.err)
 	root.CompletionOptions.HiddenDefaultCmd = true
 	root.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error { return wrongUsage(cmd, cmd.Flags().Args(), err) })
-	addSection(root, "Run", serveCommand(s, build), demoCommand(s, build), agentCommand(s), heartbeatCommand(s),
+	addSection(root, runSection, serveCommand(s, build), demoCommand(s, build), agentCommand(s), heartbeatCommand(s),
 		shutdownCommand(s), workerCheckCommand(s, build))
 	addSection(root, "Watch", statusCommand(s), groupsCommand(s), workersCommand(s), orphansCommand(s),
 		alarmsCommand(s), rolloutsCommand(s), eventsCommand(s))
@@ -83,6 +83,8 @@ failing · 7 status --check found a problem. The agent exits with its program's 
 	return root
 }
 
+const runSection = "Run"
+
 // addSection adds commands under a heading of the parent's help.
 func addSection(parent *cobra.Command, heading string, commands ...*cobra.Command) {
 	parent.AddGroup(&cobra.Group{ID: heading, Title: heading + ":"})
@@ -92,7 +94,7 @@ func addSection(parent *cobra.Command, heading string, commands ...*cobra.Comman
 	parent.AddCommand(commands...)
 }
 
-// wrapArgs gives unexpected arguments the exit code of wrong usage.
+// wrapArgs gives unexpected arguments and empty filters the exit code of wrong usage.
 func wrapArgs(c *cobra.Command) {
 	check := c.Args
 	if check == nil {
@@ -102,7 +104,10 @@ func wrapArgs(c *cobra.Command) {
 		if err := check(cmd, args); err != nil {
 			return wrongUsage(cmd, args, err)
 		}
-		return nil
+		if cmd.GroupID == runSection { // these flags describe a worker, and filter nothing
+			return nil
+		}
+		return refuseEmptyFilters(cmd, args)
 	}
 	for _, sub := range c.Commands() {
 		wrapArgs(sub)

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -38,11 +37,6 @@ coordsvc sends the alarms that are still open.`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if nonBlank(reason) == nil || lasts == 0 {
 				return usageError("give --for and --reason, as in --for 1h --reason 'new kernel'")
-			}
-			for _, pattern := range []string{id, subscription} {
-				if strings.ContainsAny(pattern, ",{") {
-					s.warnf("%q is one pattern, in which only * and ? are special; it is no list and no range", pattern)
-				}
 			}
 			body := rest.SilenceRequest{
 				InstanceID: nonBlank(id), Subscription: nonBlank(subscription), Reason: reason,

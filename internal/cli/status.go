@@ -92,6 +92,9 @@ func checkStatus(sum *rest.Summary, wanted []string) error {
 		if !part.Ready {
 			findings = append(findings, "the "+part.Name+" is unavailable")
 		}
+		if isTrue(part.LosesData) {
+			findings = append(findings, "the "+part.Name+" would lose data in a restart")
+		}
 		if part.Filling != nil {
 			findings = append(findings, "the "+part.Name+" is filling up")
 		}

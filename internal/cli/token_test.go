@@ -137,7 +137,7 @@ func TestTokenError_WhatIsWrongWithATokenHasItsExitCode(t *testing.T) {
 		"an empty group": {
 			[]string{"new", "--auth-file", path, "--name", "a", "--scope", "worker", "--group", ""},
 			exitUsage,
-			"groups: is empty",
+			"--group is empty",
 		},
 		"another binding": {
 			[]string{"new", "--auth-file", path, "--name", "alice", "--scope", "viewer"},

@@ -103,6 +103,11 @@ func webhookListCommand(s *streams) *cobra.Command {
 			groups := client.groupsIn(cmd.Context(), group)
 			all = slices.DeleteFunc(all, func(w decoded[rest.Webhook]) bool { return !overlap(groups, w.value.Groups) })
 			client.printf("%s", webhookTable(all...))
+			for i := range all {
+				if reason := all[i].value.BrokenReason; reason != nil {
+					s.warnf("%s", printable(*reason))
+				}
+			}
 			return client.printJSON(map[string]any{"items": all})
 		},
 	}
@@ -131,7 +136,7 @@ func webhookTable(all ...decoded[rest.Webhook]) table {
 			note = strings.TrimPrefix(note+"; paused by Retry-After until "+timestamp(w.PausedUntil), "; ")
 		}
 		if w.BrokenSince != nil {
-			note = strings.TrimPrefix(note+"; broken, so alarms don't arrive", "; ")
+			note = strings.TrimPrefix(note+"; broken, so nothing arrives", "; ")
 		}
 		rows = append(rows, []any{
 			w.ID, w.URL, textOr(w.Format, ""), strings.Join(w.EventTypes, ","), orAll(w.Groups), w.Counts.Pending,

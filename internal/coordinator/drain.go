@@ -42,6 +42,9 @@ func (c *Coordinator) HandleShutdown(ctx context.Context, n model.Shutdown) (Shu
 	if err := c.opts.Limits.CheckShutdown(&n); err != nil {
 		return ShutdownReply{}, err
 	}
+	if err := refuseForgottenGroup(c.View(), &n); err != nil {
+		return ShutdownReply{}, err
+	}
 	ctx = context.WithoutCancel(ctx) // a worker that is exiting may not wait for the response
 	reply, err := c.storeShutdown(ctx, &n)
 	if err != nil || reply.Outcome == model.OutcomeIgnoredStale {
@@ -58,7 +61,7 @@ func (c *Coordinator) HandleShutdown(ctx context.Context, n model.Shutdown) (Shu
 	n.HasInFlight = true
 	n.DrainTimeout = 0
 	n.HasDrainTimeout = false
-	// Older workers on the bus ignore the field "finished". A deadline in the past tells them the same thing.
+	// Workers of eventsource-py ignore the field "finished". A deadline in the past tells them the same thing.
 	if n.Finished {
 		n.ExpectedCompletionAt = n.InitiatedAt
 	}

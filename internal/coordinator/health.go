@@ -14,6 +14,7 @@ func (c *Coordinator) Health() []model.PartHealth {
 	store := model.PartHealth{Name: "store", Kind: c.opts.StoreKind, Ready: true, Since: c.createdAt}
 	if engine, can := c.opts.Store.(ledger.Inspector); can {
 		store.Caution = engine.Caution()
+		store.Forgets = engine.Forgets()
 		store.Fill = engine.Fill()
 	}
 	if c.Serves() {

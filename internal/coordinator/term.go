@@ -144,7 +144,7 @@ func (c *Coordinator) Lead(ctx context.Context) error {
 	background.Go(func() { c.autoAssign(ctx) })
 	background.Go(func() { c.reader.KeepHistory(ctx) })
 	if c.opts.TokenFile != nil {
-		background.Go(func() { c.auditTokenFile(ctx) })
+		background.Go(func() { c.followTokenFile(ctx) })
 	}
 
 	c.term.writing.Lock()

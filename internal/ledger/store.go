@@ -79,6 +79,8 @@ type Verifier interface {
 type Inspector interface {
 	// Caution describes a dangerous setting and how to fix it, or returns "". It is safe for concurrent use.
 	Caution() string
+	// Forgets reports whether an ordinary restart of the server loses confirmed changes. It is safe for concurrent use.
+	Forgets() bool
 	// Fill returns the latest measurement of the server's used space. It is safe for concurrent use.
 	Fill() model.Fill
 }

@@ -145,6 +145,8 @@ type Shutdown struct {
 	Finished bool
 	// Transient is as in a Heartbeat.
 	Transient bool
+	// GroupOmitted is true if Group is the default only because an HTTP request named none.
+	GroupOmitted bool
 	// OnBehalf is true if the service created the notification from a cloud provider's termination notice. The process
 	// itself may not know about it.
 	OnBehalf bool

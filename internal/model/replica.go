@@ -26,6 +26,8 @@ type PartHealth struct {
 	Since  time.Time
 	// Caution warns of a risky setting of the engine. It may be set while the part is ready.
 	Caution string
+	// Forgets is true if an ordinary restart of the store's server loses confirmed changes.
+	Forgets bool
 	// Fill is the store's size and limit. It is zero for other parts.
 	Fill Fill
 	// Overload is the longest time that a change has waited for the store in the present overload, or 0.

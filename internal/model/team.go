@@ -30,6 +30,11 @@ func (t Team) Has(group string) bool {
 		group != "" && (slices.Contains(t.Groups, group) || slices.ContainsFunc(t.Patterns, matches))
 }
 
+// HasAll reports whether the team may access each of the groups.
+func (t Team) HasAll(groups []string) bool {
+	return !slices.ContainsFunc(groups, func(group string) bool { return !t.Has(group) })
+}
+
 // Names returns the groups, and then the patterns.
 func (t Team) Names() []string { return slices.Concat(t.Groups, t.Patterns) }
 

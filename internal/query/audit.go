@@ -38,7 +38,7 @@ func (q *AuditQuery) matches(r *state.AuditRecord) bool {
 	found := func(c model.Change) bool { return containsFold(c.Name, q.Q) }
 	switch {
 	case q.Group != "" && r.Group != q.Group,
-		!q.Team.Has(r.Group),
+		!q.Team.Has(r.Group) || !q.Team.HasAll(r.WebhookGroups),
 		q.By != "" && r.By != q.By,
 		q.Address != "" && r.Address != q.Address,
 		q.Action != "" && !model.MatchEventType(q.Action, model.EventType(r.Action)),

@@ -132,7 +132,7 @@ func TestTrim_BusyGroupsEraseOnlyTheirOwnHistory(t *testing.T) {
 			notify.ForgetEvents,
 		},
 		model.ResourceAudit: {
-			func(d *state.Draft, group string) { d.PutAudit(&model.Author{}, group, nil) }, audit.ForgetOldest,
+			func(d *state.Draft, group string) { d.PutAudit(&state.AuditRecord{Group: group}) }, audit.ForgetOldest,
 		},
 		model.ResourceRuns: {
 			func(d *state.Draft, group string) { d.EndRun(&state.Run{Group: group, Token: d.Number}) },

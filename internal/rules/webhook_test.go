@@ -93,7 +93,7 @@ func TestRecordAttempt_RetriesOnScheduleThenGivesUp(t *testing.T) {
 	disabled := w.draft.Webhooks.Get("e")
 	assert.False(t, disabled.Enabled)
 	assert.Equal(t, []string{"webhook.disabled "}, w.says())
-	assert.Equal(t, "https://e/hook", w.emitted[0].Data.URL, "without what is secret in it")
+	assert.Equal(t, "https://e/[redacted]", w.emitted[0].Data.URL, "without what is secret in it")
 	w.beats(time.Hour, "c", 0)
 	assert.Empty(t, w.due("e"), "it is sent nothing any more")
 }

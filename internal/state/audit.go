@@ -1,6 +1,7 @@
 package state
 
 import (
+	"encoding/json"
 	"fmt"
 	"iter"
 	"math"
@@ -20,6 +21,9 @@ type AuditRecord struct {
 	// Group is "" if the changes belong to no group.
 	Group   string         `json:"group,omitempty"`
 	Changes []model.Change `json:"changes"`
+	// WebhookGroups are all groups of a team's webhook, before and after the change. A team sees the record only if it
+	// has each of them, as for the webhook itself.
+	WebhookGroups []string `json:"webhook_groups,omitempty"`
 	// Unlogged is true for a record that a command-line tool wrote directly to the store, until a leader has written it
 	// to the log.
 	Unlogged bool `json:"unlogged,omitempty"`
@@ -32,7 +36,25 @@ func (r *AuditRecord) size() int {
 	for _, c := range r.Changes {
 		size += perChange + len(c.Name) + len(c.Before) + len(c.After)
 	}
+	for _, group := range r.WebhookGroups {
+		size += len(group)
+	}
 	return size
+}
+
+// afterLoad fills in WebhookGroups for a record of store format 7 or earlier, as far as its changes name them.
+func (r *AuditRecord) afterLoad() {
+	if r.Group == "" || r.WebhookGroups != nil {
+		return
+	}
+	for _, c := range r.Changes {
+		for _, text := range []json.RawMessage{c.Before, c.After} {
+			var fields struct{ Groups []string }
+			if c.Kind == "webhook" && json.Unmarshal(text, &fields) == nil {
+				r.WebhookGroups = append(r.WebhookGroups, fields.Groups...)
+			}
+		}
+	}
 }
 
 // Audit is the table of audit records. Their keys are built so that the newest record sorts first.
@@ -62,8 +84,8 @@ func (t *Audit) ByAge() History {
 }
 
 // PutAudit adds a record to the audit.
-func (d *Draft) PutAudit(by *model.Author, group string, changes []model.Change) {
-	r := &AuditRecord{Author: *by, At: d.Now.UTC(), Group: group, Changes: changes}
+func (d *Draft) PutAudit(r *AuditRecord) {
+	r.At = d.Now.UTC()
 	var name string
 	r.ID, name = auditNames(d.Number, uint64(len(d.Audited)))
 	put(d, &d.Audit.Table, name, r)

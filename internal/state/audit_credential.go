@@ -12,6 +12,7 @@ type Credential struct {
 	Instances     []string `json:"instances,omitempty"`
 	Claims        []string `json:"claims,omitempty"`
 	BindToPod     bool     `json:"bind_to_pod,omitempty"`
+	TrustsEmail   bool     `json:"trust_email,omitempty"`
 	RateLimit     string   `json:"rate_limit,omitempty"`
 	// CreatedAt and ExpiresAt are strings, because the token file may have times beyond the year 9999, which time.Time
 	// cannot encode as JSON.

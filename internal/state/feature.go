@@ -86,13 +86,21 @@ func featureUsesOf(t *anyTable) (all []FeatureUse) {
 		all = append(all, FeatureUse{*u.feature, u.records, func(limit int) (names []string) {
 			for name, r := range table.Tree(&t.Rows).Scan {
 				if u.uses(r) && len(names) < limit {
-					names = append(names, strings.Join(Parts(name), "/"))
+					names = append(names, labelOf(name, r))
 				}
 			}
 			return names
 		}})
 	}
 	return all
+}
+
+// labelOf returns the name by which an operator knows a record.
+func labelOf(name string, record any) string {
+	if c, is := record.(*Credential); is {
+		return c.Name
+	}
+	return strings.Join(Parts(name), "/")
 }
 
 // FeatureUses returns each feature that this version knows, also those without records.

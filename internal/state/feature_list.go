@@ -24,4 +24,9 @@ func (f Feature) inBaseline() bool {
 
 // registerFeatures calls addFeature for each feature whose records Baseline would reject or lose. The names are stored,
 // so they must never change.
-func (s *State) registerFeatures() {}
+func (s *State) registerFeatures() {
+	addFeature(&s.Credentials.Table, Feature{
+		Name: "trust_email in the token file", Since: Later, Effect: "It does not start.",
+		Remedy: "Remove trust_email from the token file just before the rollback. That release always trusts an address.",
+	}, func(c *Credential) bool { return c.TrustsEmail })
+}

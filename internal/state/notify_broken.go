@@ -13,6 +13,8 @@ const (
 	AllAlarms = "subscription.*"
 	// DisabledByRequest is the DisabledReason of a webhook that a person has disabled.
 	DisabledByRequest = "disabled by request"
+	// DisabledAsUnmanaged is the DisabledReason of a team's webhook after the team's access has been revoked.
+	DisabledAsUnmanaged = "no team's token or identity may manage it any more"
 	// BrokenAfter is how long the delivery of an alarm message may keep failing before its webhook counts as broken.
 	BrokenAfter = 2 * time.Minute
 )
@@ -29,10 +31,17 @@ func (w *Webhook) NotifiesPeople() bool {
 // InUse is false for a webhook that a person has deleted or disabled.
 func (w *Webhook) InUse() bool { return !w.Deleted && w.DisabledReason != DisabledByRequest }
 
-// BrokenFrom returns the time from which a chat or pager webhook counts as broken, or zero if it has no problem.
+// BrokenFrom returns the time from which a webhook counts as broken, or zero if it has no problem. A program's webhook
+// counts only if the service itself refuses to call it, because a program's outages are its owner's to watch.
 func (w *Webhook) BrokenFrom() time.Time {
 	switch {
-	case !w.NotifiesPeople() || !w.InUse():
+	case !w.InUse():
+		return time.Time{}
+	case w.DisabledReason == DisabledAsUnmanaged:
+		return w.DisabledAt
+	case !w.RefusedSince.IsZero():
+		return w.RefusedSince
+	case !w.NotifiesPeople():
 		return time.Time{}
 	case !w.Enabled:
 		return w.DisabledAt

@@ -63,6 +63,13 @@ type Webhook struct {
 	// OfTeam is true if a caller whose token is restricted to certain groups has registered the webhook. Such callers
 	// can access only webhooks with this flag.
 	OfTeam bool `json:"of_team,omitempty"`
+	// AddedBy is the name of the caller who registered the webhook, or "" if that is unknown.
+	AddedBy string `json:"added_by,omitempty"`
+	// RefusedSince is set while a team's webhook points at an address that it may not call.
+	RefusedSince time.Time `json:"refused_since,omitzero"`
+	// Unmanaged is true while the token file has no team's admin for a team's webhook. The webhook is disabled only
+	// when this is set, so that the service's admin can enable it again.
+	Unmanaged bool `json:"unmanaged,omitempty"`
 }
 
 // Owner returns the group to which a team's webhook is attributed in quotas and in the audit log. It returns "" for any
@@ -74,8 +81,7 @@ func (w *Webhook) Owner() string {
 	return w.Groups[0]
 }
 
-// Format selects the message format of a webhook, such as Slack's. The URL of a webhook with a format is treated as a
-// secret.
+// Format selects the message format of a webhook, such as Slack's.
 type Format string
 
 // The formats.

@@ -72,10 +72,13 @@ func (d *Draft) Resealed() bool { return d.unfinished && len(d.unsealed) == 0 }
 func (d *Draft) EndResealing(replica string) {
 	d.unfinished = false
 	if old := d.recordedKeyID(); old != d.target {
-		d.PutAudit(&model.Author{Address: replica, Via: model.ViaFile, Action: "key.change"}, "", []model.Change{{
-			Kind: "encryption", Name: "secret-key-file",
-			Before: fmt.Appendf(nil, `{"key_id":%q}`, old), After: fmt.Appendf(nil, `{"key_id":%q}`, d.target),
-		}})
+		d.PutAudit(&AuditRecord{
+			Author: model.Author{Address: replica, Via: model.ViaFile, Action: "key.change"},
+			Changes: []model.Change{{
+				Kind: "encryption", Name: "secret-key-file",
+				Before: fmt.Appendf(nil, `{"key_id":%q}`, old), After: fmt.Appendf(nil, `{"key_id":%q}`, d.target),
+			}},
+		})
 	}
 	if d.target == seal.None {
 		d.PutSecret(keyCheck, nil)

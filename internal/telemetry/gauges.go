@@ -154,7 +154,8 @@ func stateGauges() []stateGauge {
 		},
 		{"coordsvc_peers", "Peers, by group and status.", func(s *State, show observeFunc) {
 			for _, g := range s.Groups {
-				for status, n := range g.Peers {
+				for _, status := range model.Statuses() { // also with 0, which an alert waits for
+					n := g.Peers[status]
 					show(int64(n), attribute.String("group", g.Group), attribute.String("status", string(status)))
 				}
 			}

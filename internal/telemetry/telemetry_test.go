@@ -150,7 +150,7 @@ func TestFold_GroupsBeyondTheLimitAreSummedAsOther(t *testing.T) {
 		}}
 	})
 	text := scrape(t, m)
-	assert.Equal(t, telemetry.MaxGroups+1, strings.Count(text, "\ncoordsvc_peers{"))
+	assert.Equal(t, telemetry.MaxGroups+1, strings.Count(text, "\ncoordsvc_orphans_open{"))
 	assert.Contains(t, text, `coordsvc_peers{group="other",status="healthy"} 30`)
 	assert.Contains(t, text, `coordsvc_orphans_open{group="other"} 60`)
 	assert.Contains(t, text, `coordsvc_peers_overdue{group="other"} 30`)

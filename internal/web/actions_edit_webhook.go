@@ -25,7 +25,7 @@ func (f *form) askEditWebhook() (*confirmation, error) {
 	isBroken := !w.Enabled && !w.BrokenSince.IsZero()
 	q.Effects = append(q.Effects, nodes(when(isBroken, "Saving enables the webhook again."))...)
 	q.Fields = []views.Field{
-		{Name: paramURL, Label: "URL", Placeholder: w.URL, Hint: "Leave it empty to keep the URL.", Max: "2048"},
+		{Name: paramURL, Label: "URL", Placeholder: f.urlOf(w), Hint: "Leave it empty to keep the URL.", Max: "2048"},
 		{
 			Name: paramTypes, Label: "Event types", Value: strings.Join(w.EventTypes, listSeparator),
 			Hint: "Types or families with commas between them, such as subscription.*", Required: true, Max: "8192",

@@ -13,7 +13,7 @@ import (
 // webhookConfirmation returns a confirmation about the webhook that the form names.
 func (f *form) webhookConfirmation(button, title string, effects ...any) (*confirmation, *webhook.Webhook, error) {
 	w, err := f.Webhooks.Get(f.values.Get(paramWebhook))
-	q := newConfirmation(button, textf(title, w.URL), w.ID, w.DisabledAt.String())
+	q := newConfirmation(button, textf(title, f.urlOf(&w)), w.ID, w.DisabledAt.String())
 	q.Effects = nodes(effects...)
 	q.Facts = []views.Fact{
 		fact("State", f.endpointState(&w)), fact("Pending", w.Counts.Pending), fact("Description", name(w.Description)),

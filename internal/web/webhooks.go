@@ -28,7 +28,7 @@ func (p *screen) webhooks() []node {
 			edit := p.actionLink("Edit", "edit-webhook", paramWebhook, w.ID)
 			return row(
 				elementID("w", w.ID),
-				all(p.linkTo(p.endpointAt(w.ID), name(w.URL)), subline(w.ID, w.Format, name(w.Description))),
+				all(p.linkTo(p.endpointAt(w.ID), name(p.urlOf(w))), subline(w.ID, w.Format, name(w.Description))),
 				p.endpointState(
 					w,
 				),
@@ -69,6 +69,15 @@ func endpointColumns() []views.Column {
 		{Name: "Events", Width: views.WidthEvents, Wide: true},
 		{Name: "Deliveries", Width: views.WidthWhen, Wide: true},
 	}
+}
+
+// urlOf returns as much of a webhook's URL as the user may see. The query often has a key, so no page shows it.
+func (p *screen) urlOf(w *webhook.Webhook) string {
+	u, err := url.Parse(w.AdminURL)
+	if err != nil || u.Host == "" || !p.mayDoTo("edit-webhook", paramWebhook, w.ID) {
+		return w.URL
+	}
+	return u.Scheme + "://" + u.Host + u.Path
 }
 
 func (v view) endpointAt(id string) view { return v.at("/webhooks/" + url.PathEscape(id)) }
@@ -116,9 +125,10 @@ func (p *screen) endpoint() []node {
 	return []node{
 		views.Detail(
 			"endpoint",
-			name(w.URL),
+			name(p.urlOf(&w)),
 			block("dim", name(w.Description)),
 			block("state", p.endpointState(&w)),
+			block("text", name(w.BrokenReason)),
 			views.Buttons(
 				slices.Concat(p.retryAllAction(&w), on("Edit", "edit-webhook"), on("Send a test", "test"),
 					on("Rotate the secret", "rotate-secret"),
@@ -138,6 +148,7 @@ func (p *screen) endpoint() []node {
 				fact("Reminders", when(w.RemindEvery > 0, textf("every {}", durationText(w.RemindEvery)))),
 				fact("Last ping", p.clock(w.PingedAt)),
 				fact("Registered", p.clock(w.CreatedAt)),
+				fact("Added by", name(w.AddedBy)),
 				fact("Changed", p.clock(w.UpdatedAt)),
 				fact("Old secret signs until", p.clock(w.OldSecretExpiresAt)),
 			),

@@ -2,9 +2,7 @@ package webhook
 
 import (
 	"bytes"
-	"cmp"
 	"context"
-	"crypto/tls"
 	"crypto/x509"
 	"errors"
 	"fmt"
@@ -38,9 +36,10 @@ const (
 // attempts.
 var errInterrupted = errors.New("attempt cut off")
 
-// client sends the HTTP requests. All webhooks share its connections.
+// client sends the HTTP requests.
 type client struct {
-	http      *http.Client
+	ofAdmin, ofTeams *http.Client
+
 	timeout   time.Duration
 	limit     time.Duration
 	userAgent string
@@ -66,33 +65,10 @@ func signingSecrets(w *state.Webhook, at time.Time) []string {
 }
 
 func newClient(o *Options, g addressGuard) *client {
-	dialer := &net.Dialer{Timeout: o.Timeout, KeepAlive: 30 * time.Second, Control: g.control}
-	settings := o.TLS.Clone()
-	if settings == nil {
-		settings = &tls.Config{MinVersion: tls.VersionTLS12}
-	}
-	settings.MinVersion = max(settings.MinVersion, tls.VersionTLS12)
-	transport := &http.Transport{
-		DialContext:            dialer.DialContext,
-		TLSClientConfig:        settings,
-		ForceAttemptHTTP2:      true,
-		DisableCompression:     true,
-		MaxIdleConns:           256,
-		MaxIdleConnsPerHost:    256, // endpoints often share a host
-		IdleConnTimeout:        90 * time.Second,
-		TLSHandshakeTimeout:    o.Timeout,
-		MaxResponseHeaderBytes: maxResponseHeaders,
-		// Endpoints share a connection, so one slow endpoint must not close it. Pings find a silent one.
-		HTTP2: &http.HTTP2Config{SendPingTimeout: o.Timeout / 2, PingTimeout: o.Timeout / 2},
-	}
-	if o.Proxy != nil {
-		transport.Proxy = proxyFor(o.Proxy, o.NoProxy)
-	}
+	ofAdmin, ofTeams := newHTTPClients(o, g)
 	return &client{
-		http: &http.Client{
-			Transport:     cmp.Or[http.RoundTripper](o.Transport, transport),
-			CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
-		},
+		ofAdmin:   ofAdmin,
+		ofTeams:   ofTeams,
 		timeout:   o.Timeout,
 		limit:     o.RetryAfterLimit,
 		userAgent: o.UserAgent,
@@ -101,7 +77,10 @@ func newClient(o *Options, g addressGuard) *client {
 	}
 }
 
-func (c *client) close() { c.http.CloseIdleConnections() }
+func (c *client) close() {
+	c.ofAdmin.CloseIdleConnections()
+	c.ofTeams.CloseIdleConnections()
+}
 
 // send makes one attempt. It records a failure in the attempt, and returns only errInterrupted, if ctx was cancelled.
 func (c *client) send(
@@ -135,10 +114,14 @@ func (c *client) exchange(
 	if err != nil {
 		return state.Attempt{}, failed, err
 	}
-	resp, err := c.http.Do(req)
+	pool := c.ofAdmin
+	if w.OfTeam {
+		pool = c.ofTeams
+	}
+	resp, err := pool.Do(req)
 	if err != nil {
 		if errors.Is(ctx.Err(), context.DeadlineExceeded) {
-			c.http.CloseIdleConnections() // other idle connections may be dead too, and each would waste an attempt
+			pool.CloseIdleConnections() // other idle connections may be dead too, and each would waste an attempt
 		}
 		return state.Attempt{}, attemptOutcome{outcome: failureOutcome(ctx, err)}, explainTimeout(ctx, err, timeout)
 	}
@@ -207,10 +190,9 @@ func statusHint(status int) string {
 }
 
 func failureOutcome(ctx context.Context, err error) string {
-	var refused *refusedError
 	var network net.Error
 	switch {
-	case errors.As(err, &refused):
+	case isRefusal(err):
 		return OutcomeRefused
 	case errors.Is(ctx.Err(), context.DeadlineExceeded), errors.As(err, &network) && network.Timeout():
 		return OutcomeTimeout

@@ -198,7 +198,7 @@ func TestAttempt_EnvironmentProxyIsIgnored(t *testing.T) {
 	opts := Options{}.withDefaults()
 	c := newClient(&opts, newGuard(nil, nil))
 	t.Cleanup(c.close)
-	transport, ok := c.http.Transport.(*http.Transport)
+	transport, ok := c.ofAdmin.Transport.(*http.Transport)
 	require.True(t, ok)
 	assert.Nil(t, transport.Proxy)
 }

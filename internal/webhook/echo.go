@@ -21,8 +21,14 @@ var jsonValue = regexp.MustCompile(`":\s*"((?:\\.|[^"\\])*)"`)
 // withoutSecrets cuts a receiver's response off where it begins to repeat a secret of the request.
 func withoutSecrets(w *state.Webhook, response string) string {
 	secrets := strings.Join(sentSecrets(w), "\n")
-	for at := 0; at+secretPrefixBytes <= len(response); at++ {
-		if strings.Contains(secrets, response[at:at+secretPrefixBytes]) {
+	path := ""
+	if u, err := url.Parse(w.URL); err == nil && len(u.Path) > 1 {
+		path = u.Path // a page for "not found" often repeats it
+	}
+	for at := 0; at < len(response); at++ {
+		rest := response[at:]
+		isSecret := len(rest) >= secretPrefixBytes && strings.Contains(secrets, rest[:secretPrefixBytes])
+		if isSecret || path != "" && strings.HasPrefix(rest, path) {
 			return strings.ToValidUTF8(response[:at], "") + redacted
 		}
 	}
@@ -50,7 +56,7 @@ func sentSecrets(w *state.Webhook) []string {
 	}
 	const longestWord = 15 // ignores ordinary words in a URL's path, such as "workflows"
 	for segment := range strings.SplitSeq(u.Path, "/") {
-		if w.Format != "" && len(segment) > longestWord {
+		if len(segment) > longestWord {
 			all = append(all, segment)
 		}
 	}

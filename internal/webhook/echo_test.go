@@ -22,7 +22,8 @@ func TestWithoutSecrets_CutsAnAnswerInWhateverFormItRepeatsOne(t *testing.T) {
 		"got Qm+x9/kL4wZ7":                 "got [redacted]",
 		"got Qm%2Bx9%2FkL4wZ7":             "got [redacted]",
 		"Basic YW5uOm9wZW4tc2VzYW1l":       "Basic [redacted]",
-		"no signature at /coordination: 1": "no signature at /coordination: 1",
+		"no signature at /coordination: 1": "no signature at [redacted]",
+		"no signature for coordination":    "no signature for coordination",
 	} {
 		assert.Equal(t, want, withoutSecrets(w, response))
 	}

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/coordsvc/coordsvc/internal/auth/author"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/rules/notify"
 	"github.com/coordsvc/coordsvc/internal/state"
@@ -70,13 +71,13 @@ func (o Options) NotifySettings() notify.Settings {
 // Create registers an endpoint.
 func (e *Webhooks) Create(ctx context.Context, req Registration) (Webhook, error) {
 	var f fieldErrors
-	e.checkURL(ctx, req.URL, &f)
+	e.checkerFor(e.team.Restricted()).checkURL(ctx, req.URL, &f)
 	now := e.opts.Now().UTC()
 	w := &state.Webhook{
 		ID:          newWebhookID(now),
 		URL:         req.URL,
 		EventTypes:  checkEventTypes(req.EventTypes, &f),
-		Groups:      checkGroups(req.Groups, &f),
+		Groups:      checkGroups(e.ledger.View(), req.Groups, nil, &f),
 		Headers:     checkHeaders(req.Headers, &f),
 		Description: req.Description,
 		Enabled:     !req.Disabled,
@@ -88,6 +89,9 @@ func (e *Webhooks) Create(ctx context.Context, req Registration) (Webhook, error
 		Template:    cleanTemplate(req.Template),
 		RemindEvery: req.RemindEvery,
 		Concurrency: req.Concurrency,
+	}
+	if by := author.Of(ctx); by != nil {
+		w.AddedBy = by.By
 	}
 	if req.Template != "" {
 		w.Format = cmp.Or(w.Format, state.FormatTemplate)
@@ -193,11 +197,11 @@ func (e *Webhooks) Patch(ctx context.Context, id string, req Patch) (Webhook, er
 	var f fieldErrors
 	if changesURL(known, &req) {
 		// Check the URL before the change, because the ledger's writer must not wait for a DNS lookup.
-		e.checkURL(ctx, *req.URL, &f)
+		e.checkerFor(known.OfTeam).checkURL(ctx, *req.URL, &f)
 	}
 	w, err := e.change(ctx, id, func(w *state.Webhook, now time.Time) error {
 		f := slices.Clone(f)
-		patch(w, &req, now, &f)
+		patch(e.ledger.View(), w, &req, now, &f)
 		patchSending(w, &req)
 		checkFormat(w, &f)
 		return cmp.Or(f.err(), e.assignToTeam(w))
@@ -208,15 +212,15 @@ func (e *Webhooks) Patch(ctx context.Context, id string, req Patch) (Webhook, er
 	return e.view(w), nil
 }
 
-func patch(w *state.Webhook, req *Patch, now time.Time, f *fieldErrors) {
+func patch(s *state.State, w *state.Webhook, req *Patch, now time.Time, f *fieldErrors) {
 	if changesURL(w, req) {
 		w.URL = *req.URL
+		w.RefusedSince = time.Time{}
 		w.PausedUntil = time.Time{} // the pause came from the old receiver's Retry-After
 	}
 	if req.EventTypes != nil {
 		w.EventTypes = checkEventTypes(*req.EventTypes, f)
 	}
-	// The URL is secret only while the webhook has a format.
 	if req.Format != nil && state.Format(*req.Format) != w.Format {
 		f.add("/format", "cannot be changed; register another webhook")
 	}
@@ -224,7 +228,7 @@ func patch(w *state.Webhook, req *Patch, now time.Time, f *fieldErrors) {
 		w.RoutingKey = strings.TrimSpace(*req.RoutingKey)
 	}
 	if req.Groups != nil {
-		w.Groups = checkGroups(*req.Groups, f)
+		w.Groups = checkGroups(s, *req.Groups, w.Groups, f)
 	}
 	if req.Headers != nil {
 		headers := checkHeaders(*req.Headers, f)
@@ -310,12 +314,12 @@ func (e *Webhooks) RotateSecret(ctx context.Context, id string, req RotateSecret
 func (e *Webhooks) view(w *state.Webhook) Webhook {
 	s := e.ledger.View()
 	v := Webhook{
-		ID: w.ID, URL: maskedURL(w), AdminURL: shownURL(w),
+		ID: w.ID, URL: notify.PublicURL(w), AdminURL: shownURL(w),
 		EventTypes: w.EventTypes, Groups: w.Groups, Headers: redactHeaders(w.Headers),
 		Description: w.Description, Enabled: w.Enabled, DisabledReason: w.DisabledReason, DisabledAt: w.DisabledAt,
 		CreatedAt: w.CreatedAt, UpdatedAt: w.UpdatedAt, Format: string(w.Format),
 		Template: w.Template, RemindEvery: w.RemindEvery, Concurrency: w.Concurrency, PingedAt: w.PingedAt,
-		BrokenSince: w.BrokenSince,
+		BrokenSince: w.BrokenSince, BrokenReason: notify.WhyBroken(w), AddedBy: w.AddedBy,
 		Counts: Counts{
 			Pending: notify.CountPending(s, w.ID), Delivered: s.Deliveries.Count(w.ID, "delivered"),
 			Dead: s.Deliveries.Count(w.ID, "dead"), FailingSince: w.FailingSince,

@@ -1,6 +1,8 @@
 package webhook
 
 import (
+	"context"
+	"errors"
 	"fmt"
 	"net"
 	"net/netip"
@@ -8,15 +10,23 @@ import (
 )
 
 // refusedError says that an address may not be called.
-type refusedError struct{ addr netip.Addr }
+type refusedError struct {
+	addr netip.Addr
+	// internal is true if the address is refused only for a team's webhook.
+	internal bool
+}
 
 func (e *refusedError) Error() string {
+	if e.internal {
+		return fmt.Sprintf("address %s is internal, and a team's webhook may call it only if the service's "+
+			"--webhook-allow-networks includes it", e.addr)
+	}
 	return fmt.Sprintf("address %s may not be called (link-local, multicast, unspecified, a metadata service or denied by configuration)",
 		e.addr)
 }
 
-// addressGuard decides which IP addresses a webhook may call. It allows private and loopback addresses by default.
-type addressGuard struct{ allow, deny []netip.Prefix }
+// addressGuard decides which IP addresses a webhook may call. allow makes exceptions to the other two lists.
+type addressGuard struct{ allow, deny, internal []netip.Prefix }
 
 // builtinDenied returns the networks that are never legitimate receivers. Most clouds' metadata services are
 // link-local, and the others are listed one by one.
@@ -41,15 +51,57 @@ func newGuard(allow, deny []netip.Prefix) addressGuard {
 	return addressGuard{allow: allow, deny: append(builtinDenied(), deny...)}
 }
 
+// forTeams returns a guard that also refuses the networks that are not part of the internet. A team can read a
+// receiver's response, so it could otherwise read any server that only coordsvc is meant to reach.
+func (g addressGuard) forTeams() addressGuard {
+	g.internal = []netip.Prefix{
+		netip.MustParsePrefix("127.0.0.0/8"),
+		netip.MustParsePrefix("10.0.0.0/8"),
+		netip.MustParsePrefix("172.16.0.0/12"),
+		netip.MustParsePrefix("192.168.0.0/16"),
+		netip.MustParsePrefix("::1/128"),
+		netip.MustParsePrefix("fc00::/7"),
+		netip.MustParsePrefix("fec0::/10"),
+		// Clusters and VPNs also take their addresses from these.
+		netip.MustParsePrefix("100.64.0.0/10"),
+		netip.MustParsePrefix("192.0.0.0/24"),
+		netip.MustParsePrefix("198.18.0.0/15"),
+		netip.MustParsePrefix("240.0.0.0/4"),
+	}
+	return g
+}
+
 // check refuses an address if it, or an IPv4 address that it wraps, is denied and not allowed.
 func (g addressGuard) check(addr netip.Addr) error {
 	for _, form := range embeddedAddresses(addr) {
-		if contains(g.deny, form) && !contains(g.allow, form) {
-			return &refusedError{addr.Unmap()}
+		switch {
+		case contains(g.allow, form):
+		case contains(g.deny, form):
+			return &refusedError{addr: addr.Unmap()}
+		case contains(g.internal, form):
+			return &refusedError{addr: addr.Unmap(), internal: true}
 		}
 	}
 	return nil
 }
+
+// checkHost checks an address, or each address of a name. A name that does not resolve gives the resolver's error.
+func (g addressGuard) checkHost(ctx context.Context, resolver Resolver, host string) error {
+	if addr, err := netip.ParseAddr(host); err == nil {
+		return g.check(addr)
+	}
+	ctx, cancel := context.WithTimeout(ctx, lookupTimeout)
+	defer cancel()
+	addrs, err := resolver.LookupNetIP(ctx, "ip", host)
+	for _, addr := range addrs {
+		if refused := g.check(addr); refused != nil {
+			return fmt.Errorf("%s resolves to an address that is refused: %w", host, refused)
+		}
+	}
+	return err
+}
+
+func isRefusal(err error) bool { return errors.As(err, new(*refusedError)) }
 
 // control is the net.Dialer.Control hook, which checks the address after DNS resolution, right before connecting.
 func (g addressGuard) control(network, address string, _ syscall.RawConn) error {

@@ -54,3 +54,17 @@ func TestGuardSeesTheDialledAddress(t *testing.T) {
 	assert.ErrorContains(t, g.control("tcp6", "[fe80::1%eth0]:80", nil), "may not be called")
 	assert.Error(t, g.control("tcp", "metadata:80", nil), "what cannot be judged is refused")
 }
+
+func TestForTeams_RefusesInternalAddressesUnlessTheyAreAllowed(t *testing.T) {
+	t.Parallel()
+	admins := newGuard(parsePrefixes("10.1.0.0/16"), nil)
+	for text, refused := range map[string]bool{
+		"127.0.0.1": true, "::1": true, "10.0.0.1": true, "172.31.0.1": true, "192.168.0.1": true, "fd00::1": true,
+		"100.64.0.1": true, "::ffff:10.0.0.1": true, "64:ff9b::a00:1": true,
+		"10.1.0.1": false, "192.0.2.1": false, "2001:db8::1": false,
+	} {
+		addr := netip.MustParseAddr(text)
+		assert.NoError(t, admins.check(addr))
+		assert.Equal(t, refused, isRefusal(admins.forTeams().check(addr)), text)
+	}
+}

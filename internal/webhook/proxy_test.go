@@ -41,3 +41,21 @@ func TestNoProxy_CallsDirectlyButNotARefusedAddress(t *testing.T) {
 	assert.Len(t, target.requests, 1)
 	assert.Empty(t, proxy.requests)
 }
+
+func TestTeamsBehindProxy_UsesAnInternalProxyOnlyForPublicAddresses(t *testing.T) {
+	t.Parallel()
+	proxy, target := newReceiver(t, nil), newReceiver(t, nil)
+	o := Options{Proxy: mustURL(t, proxy.URL), NoProxy: NoProxyList{"127.0.0.1"}}.withDefaults()
+	c := newClient(&o, newGuard(nil, nil))
+	defer c.close()
+	for address, want := range map[string]string{
+		"http://192.0.2.1/": OutcomeSuccess, "http://10.0.0.1/": OutcomeRefused, target.URL: OutcomeRefused,
+	} {
+		w := &state.Webhook{URL: address, Secret: newSecret(), OfTeam: true}
+		_, v, err := c.send(t.Context(), w, &state.Delivery{ID: "msg_1"}, []byte("{}"))
+		require.NoError(t, err)
+		assert.Equal(t, want, v.outcome, address)
+	}
+	assert.Len(t, proxy.requests, 1)
+	assert.Empty(t, target.requests)
+}

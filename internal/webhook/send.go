@@ -67,8 +67,11 @@ func (e *Webhooks) Run(ctx context.Context) error {
 	defer cut(errInterrupted)
 	s := &sender{e: e, done: make(chan attemptResult), endpoints: map[string]*endpointState{}}
 	s.pace = rate.NewLimiter(rate.Limit(cmp.Or(e.opts.AttemptsPerSecond, attemptsPerSecond)), attemptsAtOnce)
+	review := &reviewer{e: e}
+	defer review.wait()
 	for ctx.Err() == nil {
 		v, newer := e.ledger.Watch()
+		review.startIfDue(ctx)
 		timer := time.NewTimer(s.start(attempts, v))
 		e.lookUpPending("")
 		select {

@@ -36,7 +36,7 @@ func (e *Webhooks) CreateSilence(ctx context.Context, req SilenceCreate) (state.
 	now := e.opts.Now()
 	var f fieldErrors
 	until := checkUntil(now, &req, &f)
-	checkSilence(&req, &f)
+	checkSilence(e.ledger.View(), &req, &f)
 	if err := f.err(); err != nil {
 		return state.Silence{}, err
 	}
@@ -123,24 +123,19 @@ func checkUntil(now time.Time, req *SilenceCreate, f *fieldErrors) time.Time {
 	return until.UTC()
 }
 
-func checkSilence(s *SilenceCreate, f *fieldErrors) {
-	for _, name := range []struct {
-		pointer, text string
-		limit         int
-	}{
-		{"/group", s.Group, maxNameBytes},
-		{"/instance_id", s.InstanceID, maxNameBytes},
-		{"/subscription", s.Subscription, maxSubscription},
-	} {
-		switch {
-		case len(name.text) > name.limit:
-			f.add(name.pointer, "has %d bytes, at most %d are allowed", len(name.text), name.limit)
-		case !utf8.ValidString(name.text) || strings.ContainsFunc(name.text, unicode.IsControl):
-			f.add(name.pointer, "is not plain text")
-		}
-	}
+// checkSilence validates a request, and trims its filters.
+func checkSilence(v *state.State, s *SilenceCreate, f *fieldErrors) {
 	if s.Group == "" && s.InstanceID == "" && s.Subscription == "" {
 		f.add("/group", "is left out, as are instance_id and subscription; name at least one of them")
+	}
+	if s.Group != "" {
+		s.Group = checkGroup(v, "/group", s.Group, f)
+	}
+	if s.InstanceID != "" {
+		s.InstanceID = checkPattern("/instance_id", s.InstanceID, maxNameBytes, f)
+	}
+	if s.Subscription != "" {
+		s.Subscription = checkPattern("/subscription", s.Subscription, maxSubscription, f)
 	}
 	switch {
 	case strings.TrimSpace(s.Reason) == "":

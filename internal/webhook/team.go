@@ -19,8 +19,7 @@ func (e *Webhooks) For(team model.Team) *Webhooks {
 // owns reports whether a webhook belongs to the caller's team. One that the service's admin has registered does not,
 // even for the team's groups, because the team could change its URL and receive its secret headers.
 func (e *Webhooks) owns(w *state.Webhook) bool {
-	other := func(group string) bool { return !e.team.Has(group) }
-	return !e.team.Restricted() || w.Owner() != "" && !slices.ContainsFunc(w.Groups, other)
+	return !e.team.Restricted() || w.Owner() != "" && e.team.HasAll(w.Groups)
 }
 
 // assignToTeam makes the caller's team the owner of a new or changed webhook. For a team, "all groups" means all of its

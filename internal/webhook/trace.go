@@ -23,10 +23,14 @@ func (c *client) beginAttempt(ctx context.Context, receiver string, d *state.Del
 	if !trace.SpanContextFromContext(ctx).IsValid() {
 		return ctx, trace.SpanFromContext(ctx)
 	}
-	return c.tracer.Start(ctx, "POST", trace.WithSpanKind(trace.SpanKindClient), trace.WithAttributes(
+	ctx, span := c.tracer.Start(ctx, "POST", trace.WithSpanKind(trace.SpanKindClient), trace.WithAttributes(
 		semconv.HTTPRequestMethodPost, attribute.String("coordsvc.webhook_id", d.WebhookID),
-		attribute.String("coordsvc.delivery_id", d.ID), semconv.HTTPRequestResendCount(d.AttemptCount)),
+		attribute.String("coordsvc.delivery_id", d.ID)),
 		trace.WithAttributes(serverAttributes(receiver)...))
+	if d.AttemptCount > 0 { // OpenTelemetry defines the attribute only for a repeated request
+		span.SetAttributes(semconv.HTTPRequestResendCount(d.AttemptCount))
+	}
+	return ctx, span
 }
 
 // serverAttributes returns a receiver's attributes for a span. It omits the credentials, the path and the query,

@@ -35,6 +35,8 @@ func TestBeginAttempt_AttemptsContinueTheTraceOfTheEvent(t *testing.T) {
 		assert.Subset(t, s.Attributes(), []attribute.KeyValue{
 			attribute.String("server.address", "127.0.0.1"), attribute.String("url.full", rc.URL+"/REDACTED"),
 		})
+		attributes := attribute.NewSet(s.Attributes()...)
+		assert.Equal(t, i > 0, attributes.HasValue("http.request.resend_count"), "only a retry has it")
 		assert.Equal(t, "00f067aa0ba902b7", s.Parent().SpanID().String())
 		assert.Equal(t, "00-"+s.SpanContext().TraceID().String()+"-"+s.SpanContext().SpanID().String()+"-01",
 			rc.next(t).header.Get("Traceparent"), "attempt %d", i)

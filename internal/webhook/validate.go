@@ -2,9 +2,7 @@ package webhook
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"net/netip"
 	"net/textproto"
 	"net/url"
 	"slices"
@@ -50,9 +48,17 @@ type urlChecker struct {
 	resolver Resolver
 }
 
+// checkerFor returns the checker for a team's webhook, or for one of the service's admin.
+func (a urlChecker) checkerFor(ofTeam bool) urlChecker {
+	if ofTeam {
+		a.guard = a.guard.forTeams()
+	}
+	return a
+}
+
 // checkURL requires an absolute http or https URL whose address is allowed. A name that does not resolve is no error,
 // because the dialler checks the address at every attempt.
-func (a *urlChecker) checkURL(ctx context.Context, raw string, f *fieldErrors) {
+func (a urlChecker) checkURL(ctx context.Context, raw string, f *fieldErrors) {
 	const pointer = "/url"
 	if raw == "" {
 		f.add(pointer, "is required")
@@ -76,7 +82,9 @@ func (a *urlChecker) checkURL(ctx context.Context, raw string, f *fieldErrors) {
 	case u.Fragment != "":
 		f.add(pointer, "has a fragment, which would not be sent")
 	default:
-		a.checkHost(ctx, u.Hostname(), f)
+		if err := a.guard.checkHost(ctx, a.resolver, u.Hostname()); isRefusal(err) {
+			f.add(pointer, "%s", err.Error())
+		}
 	}
 }
 
@@ -86,28 +94,6 @@ func validPort(u *url.URL) bool {
 	}
 	port, err := strconv.Atoi(u.Port())
 	return err == nil && port >= 1 && port <= 65535
-}
-
-func (a *urlChecker) checkHost(ctx context.Context, host string, f *fieldErrors) {
-	if addr, err := netip.ParseAddr(host); err == nil {
-		if err := a.guard.check(addr); err != nil {
-			f.add("/url", "%s", err.Error())
-		}
-		return
-	}
-	ctx, cancel := context.WithTimeout(ctx, lookupTimeout)
-	defer cancel()
-	addrs, err := a.resolver.LookupNetIP(ctx, "ip", host)
-	if err != nil {
-		return
-	}
-	for _, addr := range addrs {
-		var refused *refusedError
-		if errors.As(a.guard.check(addr), &refused) {
-			f.add("/url", "%s resolves to an address that is refused: %s", host, refused.Error())
-			return
-		}
-	}
 }
 
 // checkEventTypes rejects patterns that can never match. It returns the list without duplicates, or the default for an
@@ -122,6 +108,7 @@ func checkEventTypes(patterns []string, f *fieldErrors) []string {
 	}
 	var list []string
 	for i, p := range patterns {
+		p = strings.TrimSpace(p)
 		if !knownPattern(p) {
 			f.add("/event_types/"+strconv.Itoa(i),
 				"%+.64q is neither an event type, nor a family such as orphan.*, nor *", p)
@@ -145,38 +132,6 @@ func knownPattern(pattern string) bool {
 		family, _, _ := strings.Cut(string(t), ".")
 		return pattern == family+".*"
 	})
-}
-
-func checkGroups(groups []string, f *fieldErrors) []string {
-	if len(groups) > maxGroups {
-		f.add("/groups", "has %d entries, at most %d are allowed", len(groups), maxGroups)
-		return nil
-	}
-	var list []string
-	for i, g := range groups {
-		if detail := nameError(g); detail != "" {
-			f.add("/groups/"+strconv.Itoa(i), "%s", detail)
-			continue
-		}
-		if !slices.Contains(list, g) {
-			list = append(list, g)
-		}
-	}
-	return list
-}
-
-func nameError(s string) string {
-	switch {
-	case s == "":
-		return "is empty"
-	case len(s) > maxNameBytes:
-		return fmt.Sprintf("has %d bytes, at most %d are allowed", len(s), maxNameBytes)
-	case !utf8.ValidString(s):
-		return "is not UTF-8"
-	case strings.ContainsFunc(s, unicode.IsControl):
-		return "contains a control character"
-	}
-	return ""
 }
 
 func checkDescription(s string, f *fieldErrors) {

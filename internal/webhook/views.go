@@ -64,8 +64,8 @@ type RotateSecret struct {
 // Webhook is a webhook's record without its secrets.
 type Webhook struct {
 	ID string
-	// URL has its credentials and query redacted, and AdminURL only its password. With a Format, both hide the
-	// path too.
+	// URL has only the host. AdminURL is for those who may edit the webhook, and lacks only the password. With a
+	// Format, it too has only the host.
 	URL, AdminURL, Format string
 	// Template may hold a secret, so only an admin may see it.
 	Template    string
@@ -86,6 +86,10 @@ type Webhook struct {
 	UpdatedAt      time.Time
 	// BrokenSince is set while the webhook has the alarm webhook.broken, and PausedUntil during a Retry-After.
 	BrokenSince, PausedUntil time.Time
+	// BrokenReason explains that alarm.
+	BrokenReason string
+	// AddedBy names the caller who registered the webhook, if that is known.
+	AddedBy string
 	// Secret is set only in the results of Create and RotateSecret.
 	Secret string
 	// OldSecretExpiresAt is set after a rotation, while deliveries are also signed with the old secret.
@@ -124,25 +128,9 @@ func shownURL(w *state.Webhook) string {
 	return u.Redacted()
 }
 
-// maskedURL is like shownURL, and also hides the other places where receivers take a key: the query, and a user without
-// a password.
-func maskedURL(w *state.Webhook) string {
-	u, err := url.Parse(w.URL)
-	if err != nil || w.Format != "" {
-		return shownURL(w)
-	}
-	if _, hasPassword := u.User.Password(); u.User != nil && !hasPassword {
-		u.User = url.User("xxxxx")
-	}
-	if u.RawQuery != "" {
-		u.RawQuery = redacted
-	}
-	return u.Redacted()
-}
-
 // changesURL reports whether a patch changes the URL. Sending back the redacted URL is no change.
 func changesURL(w *state.Webhook, req *Patch) bool {
-	return req.URL != nil && *req.URL != shownURL(w) && *req.URL != maskedURL(w)
+	return req.URL != nil && *req.URL != shownURL(w) && *req.URL != notify.PublicURL(w)
 }
 
 func redactHeaders(headers map[string]string) map[string]string {

@@ -38,8 +38,9 @@ func TestNoResponseShowsARecordToAStrangerOrAnotherTeam(t *testing.T) {
 
 // guardedSetup has the settings of a service with tokens and single sign-on.
 type guardedSetup struct {
-	flags       []string
-	admin, team string
+	flags []string
+	// wider is the token of a team that has the group "orders" and the marked one.
+	admin, team, wider string
 }
 
 func newGuardedSetup(t *testing.T) guardedSetup {
@@ -47,8 +48,11 @@ func newGuardedSetup(t *testing.T) guardedSetup {
 	file := filepath.Join(t.TempDir(), "tokens.yaml")
 	require.NoError(t, os.WriteFile(file, []byte("identities:\n- {claims: {sub: "+marker+"}, scope: viewer}\n"), 0o600))
 	return guardedSetup{
-		flags: append([]string{"--auth-file", file, "--oidc-issuer", startDiscovery(t)}, timeless...),
+		flags: append([]string{
+			"--auth-file", file, "--oidc-issuer", startDiscovery(t), "--webhook-allow-networks", "127.0.0.1",
+		}, timeless...),
 		admin: newToken(t, file, "admin", "--name", "all"), team: newToken(t, file, "admin", "--group", "orders"),
+		wider: newToken(t, file, "admin", "--name", "wider", "--group", "orders,"+marker),
 	}
 }
 
@@ -76,6 +80,7 @@ func (g guardedSetup) assertNoLeaks(s *service, basePath string) {
 	admin.furnish("orders", "ours")
 	admin.furnishWithTrouble(marker)
 	ids := admin.furnishWithTrouble("default")
+	s.with(g.wider).auditSharedWebhook()
 	eventually(t, "single sign-on is ready", func() bool {
 		return s.fetch(basePath+"/login/oidc", nil).status == http.StatusSeeOther
 	})
@@ -95,6 +100,16 @@ func (g guardedSetup) assertNoLeaks(s *service, basePath string) {
 		}
 	}
 	assert.Greater(t, shown, 100, "the same paths show the marker to an admin")
+}
+
+// auditSharedWebhook leaves audit records of a webhook whose first group is "orders", and whose second is marked.
+func (s *service) auditSharedWebhook() {
+	hook := s.post(http.StatusCreated, "/v1/webhooks",
+		object{"url": "http://127.0.0.1:1/", "groups": []string{"orders", marker}})
+	path := "/v1/webhooks/" + hook["id"].(string)
+	s.call(http.StatusOK, http.MethodPatch, path, object{"description": marker})
+	s.call(http.StatusOK, http.MethodPatch, path, object{"groups": []string{"orders"}, "description": ""})
+	require.Len(s.t, items(s.t, s.get("/v1/audit?name="+hook["id"].(string))), 3)
 }
 
 // furnishWithTrouble adds to furnish the records that hold error texts and secrets, and an alarm.

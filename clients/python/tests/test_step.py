@@ -1,4 +1,5 @@
 import asyncio
+import datetime
 import contextlib
 import math
 import threading
@@ -139,14 +140,27 @@ def test_a_checkpoint_that_changes_its_type_gets_one_warning(python):
         import logging, sys, coordsvc
 
         logging.basicConfig(stream=sys.stdout)
-        for value in [{"a": [1.0, None]}, {0: 1}, (1, 2)]:
+        for value in [{"a": [1.0, None]}, (1, 2), (3,)]:
             print(value, end=" ")
             coordsvc.Share("s", 1).save(value)
         print("end")
     """
     saver = python(script)
-    saver.expect(r"None]} {0: 1} .*will come back changed")
-    saver.expect(r"\(1, 2\) end")
+    saver.expect(r"None]} \(1, 2\) .*will come back changed")
+    saver.expect(r"\(3,\) end")
+
+
+@pytest.mark.parametrize(
+    ("value", "error"),
+    [
+        ({"offsets": {0: 10}}, r"checkpoint\['offsets'\] has the key 0.*str\(key\)"),
+        ({"rows": [1, {2}]}, r"checkpoint\['rows'\]\[1\] is a set.*sorted"),
+        (datetime.date(2026, 1, 2), r"checkpoint is a date.*isoformat"),
+    ],
+)
+async def test_a_step_fails_if_its_checkpoint_would_be_misread(value, error):
+    with pytest.raises(TypeError, match=error):
+        await coordsvc.try_step(lambda _: value)
 
 
 @pytest.mark.parametrize(("seconds", "warns"), [(366 * 86400, False), (1_800_000_000, True)])

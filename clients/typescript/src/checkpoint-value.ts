@@ -13,8 +13,27 @@ export function warnOnce(message: string, warn: (message: string) => void): void
   warned.add(message);
 }
 
+const INSTEAD: Record<string, string> = {
+  Date: "date.getTime()",
+  Set: "[...set]",
+  Map: "Object.fromEntries(map)",
+  BigInt: "String(number)",
+};
+
+/** JSON empties a Set or a Map, and turns a Date into a string, with which no Date compares. */
+function refuseMisread(value: unknown, path: string[]): void {
+  if (typeof value !== "bigint" && (typeof value !== "object" || value === null)) return;
+  const kind = Object.prototype.toString.call(value).slice("[object ".length, -1);
+  const converts = typeof (value as Fields).toJSON === "function";
+  if ((kind === "Object" || kind === "Array") && !converts) return;
+  const type = kind === "Object" ? (value.constructor?.name ?? kind) : kind;
+  const field = ["checkpoint", ...path].join(".");
+  const instead = INSTEAD[type] ?? "a string, a number, an array or a plain object";
+  throw new TypeError(`${field} is a ${type}, which would not come back as one; write ${instead}`);
+}
+
 /**
- * JSON would turn NaN, an infinity or an invalid Date into null, and the next step would start from nothing. So if the
+ * JSON would turn NaN or an infinity into null, and the next step would start from nothing. So if the
  * last checkpoint has a value in that place, all of it stays: a mix of the two could skip work.
  */
 export function encode(value: unknown, last: string, warn: (message: string) => void): string {
@@ -23,7 +42,8 @@ export function encode(value: unknown, last: string, warn: (message: string) => 
   function replace(this: Fields, key: string, part: unknown): unknown {
     const given = this[key];
     const path = paths.get(this)?.concat(key) ?? [];
-    if ((typeof given === "number" || given instanceof Date) && !Number.isFinite(Number(given))) {
+    refuseMisread(given, path);
+    if (typeof given === "number" && !Number.isFinite(given)) {
       warnOnce(
         `a checkpoint has ${given}, which JSON lacks; where that would erase a value, the last checkpoint stays`,
         warn,

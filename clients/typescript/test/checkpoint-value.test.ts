@@ -2,6 +2,10 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { type Share, tryStep } from "../src/index.js";
 
+class Cursor {
+  after = 1;
+}
+
 test("what JSON lacks keeps the last value or changes its type, with one warning", async (t) => {
   const warn = t.mock.method(console, "warn", () => {});
   for (const [checkpoint, result, wanted, warnings] of [
@@ -9,9 +13,7 @@ test("what JSON lacks keeps the last value or changes its type, with one warning
     [undefined, Math.max(), undefined, 0],
     [{ at: ["a", 9] }, { at: ["b", NaN] }, { at: ["a", 9] }, 1],
     [{ id: 1, until: null }, { id: 2, until: NaN }, { id: 2, until: null }, 0],
-    ["then", new Date(NaN), "then", 1],
-    [1, [new Date(0), new Date(0)], Array(2).fill("1970-01-01T00:00:00.000Z"), 1],
-    [1, new Map([[1, 2]]), {}, 1],
+    [1, [new Cursor(), new Cursor()], [{ after: 1 }, { after: 1 }], 1],
     [1, [2 ** 62, 1e21, 0.1 + 0.2, { constructor: null }], [2 ** 62, 1e21, 0.1 + 0.2, { constructor: null }], 0],
   ]) {
     warn.mock.resetCalls();
@@ -19,6 +21,21 @@ test("what JSON lacks keeps the last value or changes its type, with one warning
     assert.equal(warn.mock.callCount(), warnings);
   }
 });
+
+for (const [result, message] of [
+  [{ seen: new Set(["a"]) }, /checkpoint\.seen is a Set.*\[\.\.\.set\]/],
+  [{ by: [new Map([[1, 2]])] }, /checkpoint\.by\.0 is a Map.*fromEntries/],
+  [new Date(0), /checkpoint is a Date.*getTime/],
+  [{ next: new URL("http://a.example/") }, /checkpoint\.next is a URL/],
+  [{ id: 1n }, /checkpoint\.id is a BigInt.*String/],
+] as const) {
+  test(`a step fails if ${message.source}`, async () => {
+    await assert.rejects(
+      tryStep(() => result),
+      { message },
+    );
+  });
+}
 
 function count(share: Share): unknown {
   (share.checkpoint as { n: number }).n++;

@@ -1919,6 +1919,9 @@ type Part struct {
 	// Kind The engine behind it, such as `bbolt`.
 	Kind string `json:"kind"`
 
+	// LosesData True for a store whose server loses confirmed changes when it restarts. `caution` has the remedy.
+	LosesData *bool `json:"loses_data,omitempty"`
+
 	// Name `store`, `bus`, `elector`, and if configured `tokens`, `certificate` and `keys`.
 	Name string `json:"name"`
 
@@ -2889,6 +2892,12 @@ type Undone struct {
 
 // Webhook defines model for Webhook.
 type Webhook struct {
+	// AddedBy The name of the token or the person who registered it, if that is known.
+	AddedBy *string `json:"added_by,omitempty"`
+
+	// BrokenReason Why it has that alarm, and what to do.
+	BrokenReason *string `json:"broken_reason,omitempty"`
+
 	// BrokenSince Set while it has the alarm `webhook.broken`.
 	BrokenSince *time.Time `json:"broken_since,omitempty"`
 
@@ -2949,7 +2958,7 @@ type Webhook struct {
 	// UpdatedAt When it was last changed.
 	UpdatedAt time.Time `json:"updated_at"`
 
-	// URL The endpoint's URL. A password in it is not shown. With a format, only its host is.
+	// URL The endpoint's URL. Only its host is shown, unless you may edit the webhook and it has no format. A password is never shown.
 	URL string `json:"url"`
 }
 

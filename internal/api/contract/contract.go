@@ -69,9 +69,6 @@ type Call struct {
 	Binding Binding      `yaml:"x-coordsvc-binding"`
 	// Repeatable is true if the call is idempotent, as every read is.
 	Repeatable bool `yaml:"x-coordsvc-repeatable"`
-	// Strict is true if a mistyped key or parameter fails the call. Other calls only warn, because older releases
-	// accepted such typos.
-	Strict bool `yaml:"x-coordsvc-strict"`
 	// Local is true if each replica serves the path itself, instead of forwarding it to the leader. The path must have
 	// no parameters.
 	Local bool `yaml:"x-coordsvc-local"`

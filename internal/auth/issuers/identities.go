@@ -21,7 +21,7 @@ func (s *Source) match(file *auth.Tokens, t *token) (matched []auth.Identity, _ 
 		case cmp.Or(id.Issuer, s.opts.Provider.Issuer) != auth.IssuerName(t.Issuer):
 		case !t.matchesAudience(audience, &id):
 			otherAudiences = append(otherAudiences, audience)
-		case t.claims.satisfy(id.Claims):
+		case t.claims.satisfy(id.Claims) && (id.Claims["email"] == nil || id.TrustsEmail || t.claims.verifyEmail()):
 			matched = append(matched, id)
 		default:
 			compared = slices.AppendSeq(compared, maps.Keys(id.Claims))
@@ -29,7 +29,6 @@ func (s *Source) match(file *auth.Tokens, t *token) (matched []auth.Identity, _ 
 	}
 	switch {
 	case len(matched) > 0:
-		s.warnOfUnverified(t, matched)
 		return matched, nil
 	case len(compared) == 0 && len(otherAudiences) > 0:
 		return nil, wrongAudience(t, otherAudiences[0])
@@ -50,16 +49,6 @@ func (t *token) matchesAudience(audience string, id *auth.Identity) bool {
 		return id.Claims["client_id"] != nil && t.claims.text("client_id") == audience
 	}
 	return slices.Contains(t.Audience, audience)
-}
-
-func (s *Source) warnOfUnverified(t *token, matched []auth.Identity) {
-	i := slices.IndexFunc(matched, func(id auth.Identity) bool { return id.Claims["email"] != nil })
-	if i >= 0 && t.claims.text("email_verified") != "true" {
-		s.logUnverified.Do(func() {
-			s.opts.Logger.Warn("identity matched an unverified address; add email_verified: true to its claims",
-				"principal", s.principalName(t), "identity", matched[i].Name)
-		})
-	}
 }
 
 func wrongAudience(t *token, want string) error {

@@ -34,7 +34,7 @@ func TestIdentifyMapsClaimsToTheHighestScope(t *testing.T) {
 			return object{"iss": "https://ci", "aud": audience, "repository_id": 12345678901234567, "ref": ref}
 		}
 		for want, c := range map[string]object{
-			"oidc:a@example.com viewer []":       {"email": ann},
+			"oidc:a@example.com viewer []":       {"email": ann, "email_verified": true},
 			"oidc:a@example.com operator [shop]": {"email": ann, "groups": "shop"},
 			"oidc:u1 operator [shop, pay-*]":     {"groups": []string{"bank", "other", "shop"}},
 			"oidc:u1 admin []":                   {"groups": "shop", "realm_access": object{"roles": []string{"root"}}},

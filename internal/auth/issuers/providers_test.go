@@ -138,10 +138,31 @@ func TestFinishLogin_TakesNoVerificationOfAnotherAddress(t *testing.T) {
 	})
 }
 
-func TestIdentify_WarnsOfAnUnverifiedAddressAndExplainsAbsentClaims(t *testing.T) {
+func TestIdentify_MatchesOnlyAVerifiedAddress(t *testing.T) {
+	for _, c := range []struct {
+		token           object
+		admits, trusted bool
+	}{
+		{object{"email_verified": true}, true, true},
+		{object{"email_verified": "true"}, true, true},
+		{object{"xms_edov": true}, true, true},
+		{object{}, false, true},
+		{object{"email_verified": false}, false, false},
+		{object{"xms_edov": false}, false, false},
+	} {
+		c.token["email"] = address
+		for optOut, want := range map[string]bool{"": c.admits, ", trust_email: true": c.trusted} {
+			bubble(t, viewerBy(`{email: "*@example.com"}`+optOut), func(t *testing.T, r *rig) {
+				assert.Equal(t, want, r.accepts(r.person(c.token)), "%v%s", c.token, optOut)
+			})
+		}
+	}
+}
+
+func TestIdentify_ExplainsAbsentClaims(t *testing.T) {
 	bubble(t, identities, func(t *testing.T, r *rig) {
-		assert.True(t, r.accepts(r.person(object{"email": address})))
-		assert.Contains(t, r.log.String(), "unverified address")
+		_, unverified := r.Identify(r.person(object{"email": address}))
+		assert.ErrorContains(t, unverified, "trust_email: true")
 		_, err := r.Identify(r.person(object{
 			"email_verified": false, "_claim_names": object{"groups": "src1"},
 			"_claim_sources": object{"src1": object{"endpoint": "https://login/groups"}},

@@ -164,9 +164,10 @@ func addUserInfo(ctx context.Context, t *token, document *keySet, tokens *oauth2
 	if err := info.Claims(&all); err != nil {
 		return err
 	}
-	if signed, has := t.claims["email"].(string); has && info.EmailVerified && info.Email != "" &&
-		!strings.EqualFold(signed, info.Email) {
-		delete(all, "email_verified") // it is about another address
+	if signed, has := t.claims["email"].(string); has && all.verifyEmail() && info.Email != "" &&
+		!strings.EqualFold(signed, info.Email) { // the verification is about another address
+		delete(all, "email_verified")
+		delete(all, "xms_edov")
 	}
 	maps.Copy(all, t.claims)
 	t.claims = all

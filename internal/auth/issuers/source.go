@@ -51,8 +51,8 @@ type Source struct {
 	opts   Options
 	client *http.Client
 	// apiServer has the cluster's keys. clusterIssuer is asked only for one that the API server lacks, as on EKS.
-	apiServer, clusterIssuer  *issuer
-	logRefusal, logUnverified rate.Sometimes
+	apiServer, clusterIssuer *issuer
+	logRefusal               rate.Sometimes
 
 	mu sync.RWMutex
 	// listed has the login provider and the issuers that the file names, by their auth.IssuerName.
@@ -77,7 +77,7 @@ func New(o Options) *Source {
 	s := &Source{
 		File: o.File, opts: o, client: &http.Client{Transport: guardedTransport{o.Transport}, Timeout: requestTimeout},
 		listed: map[string]*issuer{}, verified: map[[sha256.Size]byte]verifiedToken{},
-		logRefusal: rate.Sometimes{Interval: time.Second}, logUnverified: rate.Sometimes{Interval: time.Second},
+		logRefusal: rate.Sometimes{Interval: time.Second},
 	}
 	s.apiServer = s.newIssuer("API server", s.discoverAtAPIServer)
 	s.clusterIssuer = s.newIssuer("cluster", func(ctx context.Context) (*keySet, error) {

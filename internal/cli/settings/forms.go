@@ -139,6 +139,18 @@ func parseNetworks(s string) ([]netip.Prefix, error) {
 	return list, nil
 }
 
+// parseHosts also takes the host from a URL or from an address with a port.
+func parseHosts(s string) (hosts []string, _ error) {
+	for _, part := range parse.List(s) {
+		host := app.HostName(part)
+		if host == "" || strings.ContainsAny(host, " /") {
+			return nil, fmt.Errorf("%q is not a host name such as coordsvc.example.com", part)
+		}
+		hosts = append(hosts, host)
+	}
+	return hosts, nil
+}
+
 func setLogLevel(o *app.Options, s string) error {
 	switch strings.ToLower(s) {
 	case "debug", "info", "warn", "error":

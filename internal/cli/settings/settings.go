@@ -124,6 +124,10 @@ func settings() []*setting {
 		toggle("insecure-no-auth",
 			"Allows --listen beyond loopback without authentication.",
 			func(o *app.Options) *bool { return &o.InsecureNoAuth }),
+		typed("allowed-hosts", "<names>",
+			"Serve only these host names, the service's own, IP addresses, and names without a dot. Comma-separated, "+
+				"with * as a wildcard. Without --auth-file and --insecure-no-auth, that also holds if this is empty.",
+			func(o *app.Options) *[]string { return &o.AllowedHosts }, parseHosts, commaSeparated(app.HostName)),
 	)
 	in(sectionIdentity,
 		text("identity", "<name>", "This replica's stable, unique name. Default: the host name.",
@@ -285,7 +289,7 @@ func eventSettings() []*setting {
 		count("webhook-queue-limit", "Maximum pending deliveries of one endpoint.",
 			func(o *app.Options) *int { return &o.Webhooks.QueueLimit }),
 		networks("webhook-allow-networks",
-			"Networks that webhooks may call, despite any other rule.",
+			"Networks that webhooks may call, despite any other rule. A team's webhook needs it for a private address.",
 			func(o *app.Options) *[]netip.Prefix { return &o.Webhooks.AllowNetworks }),
 		networks("webhook-deny-networks",
 			"Networks that webhooks must not call, besides link-local and metadata addresses.",

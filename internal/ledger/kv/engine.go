@@ -64,6 +64,8 @@ type Snapshot struct {
 	Holder, Head, Missed string
 	// Caution describes a dangerous setting of the server, or is "".
 	Caution string
+	// Forgets is true if an ordinary restart of the server loses confirmed changes. Caution then says what to change.
+	Forgets bool
 	// Fill is the server's used space. It may be some seconds old.
 	Fill model.Fill
 }

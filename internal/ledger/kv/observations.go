@@ -20,6 +20,7 @@ type observations struct {
 	// number is the highest number of any head that was read or written.
 	number  uint64
 	caution string
+	forgets bool
 	fill    model.Fill
 }
 
@@ -38,6 +39,13 @@ func (w *observations) Caution() string {
 	return w.caution
 }
 
+// Forgets reports whether an ordinary restart of the server loses confirmed changes.
+func (w *observations) Forgets() bool {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.forgets
+}
+
 // Fill implements ledger.Inspector.
 func (w *observations) Fill() model.Fill {
 	w.mu.Lock()
@@ -54,6 +62,15 @@ type view struct {
 	highest uint64
 	// lost is true if an entry that this replica has seen is missing, and no leader has reloaded the store since.
 	lost bool
+}
+
+// checkCreation refuses to create a store on a server that would forget it. An existing store opens, and so does one
+// that was emptied under this replica, because its workers depend on it.
+func (v *view) checkCreation() error {
+	if v.Forgets && v.highest == 0 {
+		return fmt.Errorf("%w: %s", ErrUnsafeServer, v.Caution)
+	}
+	return nil
 }
 
 // readAndCompare reads the engine's state, and compares it with what this replica has seen to detect a rollback.
@@ -81,6 +98,7 @@ func (s *Store) readAndCompare(ctx context.Context) (v view, err error) {
 		s.opts.Logger.Warn("check the store's settings", "reason", v.Caution)
 	}
 	s.caution = v.Caution
+	s.forgets = v.Forgets
 	s.fill = v.Fill
 	return v, nil
 }

@@ -1,6 +1,7 @@
 package kv
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -35,10 +36,11 @@ func New(e Engine, o Options) *Store { return &Store{engine: e, opts: o} }
 // Check returns ErrUnsafeServer if the server's settings are unsafe. It ignores other errors, so that a replica can
 // start during an outage.
 func (s *Store) Check(ctx context.Context) error {
-	if _, err := s.readAndCompare(ctx); errors.Is(err, ErrUnsafeServer) {
+	v, err := s.readAndCompare(ctx)
+	if errors.Is(err, ErrUnsafeServer) {
 		return err
 	}
-	return nil
+	return v.checkCreation()
 }
 
 // Close ends the connections.
@@ -83,7 +85,7 @@ func (s *Store) fence(ctx context.Context, session string) error {
 	// A second attempt is needed if the previous leader stores one more entry after the read.
 	for range 2 {
 		v, err := s.readAndCompare(ctx)
-		if err != nil {
+		if err := cmp.Or(err, v.checkCreation()); err != nil {
 			return err
 		}
 		number := ledger.NextNumber(v.highest, time.Now())

@@ -66,7 +66,7 @@ func (e *engine) readAndExpire(ctx context.Context, p *primary, stale stamps) (k
 	settings := p.settings.Load()
 	return kv.Snapshot{
 		Session: found[0], Renewal: found[1], Holder: found[2], Head: found[3], Missed: found[4],
-		Caution: settings.caution(), Fill: settings.fill,
+		Caution: settings.caution(), Forgets: settings.forgets, Fill: settings.fill,
 	}, stamps{lock: ifStale(&e.lockTimer, found[5]), wait: ifStale(&e.waitTimer, found[6])}, nil
 }
 

@@ -105,6 +105,7 @@ func (p *primary) currentSettings(ctx context.Context) (*settings, error) {
 	s := readSettings(info)
 	s.usesWaitAOF = s.usesWaitAOF && p.waitForDisk
 	s.replicas = p.replicaCounter.expected(s)
+	s.forgets = s.forgets && p.waitForDisk && s.replicas == 0
 	if refusedBefore := known != nil && known.fsync == ""; s.fsync == "" && !refusedBefore {
 		config, err := p.client.ConfigGet(ctx, "appendfsync").Result()
 		if _, refused := errors.AsType[redis.Error](err); err != nil && !refused { // managed services forbid CONFIG

@@ -26,6 +26,8 @@ type settings struct {
 	// fsync is appendfsync, or "off" without appendonly, or "" if the server does not tell.
 	fsync                       string
 	usesWaitAOF, hasMinReplicas bool
+	// forgets is true if a restart of the server loses confirmed changes, and the URL does not accept that.
+	forgets bool
 	// process identifies the server process. replicas is the number of its replicas that must confirm a write.
 	process  string
 	replicas int
@@ -58,6 +60,7 @@ func readSettings(info string) *settings {
 	}
 	if field("aof_enabled") != "1" {
 		s.fsync = "off"
+		s.forgets = number("connected_slaves") == 0
 	}
 	policy := cmp.Or(field("maxmemory_policy"), "noeviction")
 	s.evicts = policy != "noeviction" && field("maxmemory") != "0"
@@ -97,6 +100,9 @@ func (s *settings) caution() string {
 	case s.waitsForDisk():
 		all = append(all, "With appendfsync everysec, each change waits for the disk of Redis, and a move takes about 6 s. "+
 			"Set appendfsync always. Or add wait_for_disk=false to the store's URL: a crash of Redis can then lose changes.")
+	case s.forgets:
+		all = append(all, "Redis has neither appendonly nor a replica, so its restart loses confirmed changes: set "+
+			"appendonly yes and appendfsync always. To accept that loss, add wait_for_disk=false to the store's URL.")
 	case s.fsync == "off":
 		all = append(all, "A restart of Redis can lose changes: set appendonly yes and appendfsync always.")
 	case s.fsync == "":
@@ -104,7 +110,7 @@ func (s *settings) caution() string {
 	default:
 		all = append(all, "A crash of Redis can lose changes: set appendfsync always.")
 	}
-	if s.replicas == 0 {
+	if s.replicas == 0 && !s.forgets {
 		all = append(all, "No replica of Redis confirms the changes.")
 	} else if s.replicas > 1 && !s.hasMinReplicas {
 		all = append(all, "Two primaries at once can give two leaders: set min-replicas-to-write.")

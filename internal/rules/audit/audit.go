@@ -41,7 +41,8 @@ func Record(d *state.Draft, by *model.Author, command func() error) error {
 	case !by.Team.Has(group):
 		return model.ErrOtherGroup
 	default:
-		d.PutAudit(by, group, changes)
+		groups := slices.Compact(slices.Sorted(slices.Values(touched.webhookGroups)))
+		d.PutAudit(&state.AuditRecord{Author: *by, Group: group, Changes: changes, WebhookGroups: groups})
 	}
 	return nil
 }
@@ -67,6 +68,8 @@ type revisions struct {
 	webhooks *state.Webhooks
 	all      []*revision
 	byKey    map[objectKey]*revision
+	// webhookGroups has the groups of each team's webhook among them, with repeats.
+	webhookGroups []string
 }
 
 func (rs *revisions) add(old, written any) {
@@ -75,12 +78,21 @@ func (rs *revisions) add(old, written any) {
 	key := cmp.Or(newKey, oldKey)
 	if delivery, _ := written.(*state.Delivery); delivery != nil {
 		key.group = rs.webhooks.Get(delivery.WebhookID).Owner()
+		rs.addGroupsOf(rs.webhooks.Get(delivery.WebhookID))
 	}
+	rs.addGroupsOf(old)
+	rs.addGroupsOf(written)
 	if rs.byKey[key] == nil {
 		rs.byKey[key] = &revision{objectKey: key, before: before}
 		rs.all = append(rs.all, rs.byKey[key])
 	}
 	rs.byKey[key].after = after
+}
+
+func (rs *revisions) addGroupsOf(record any) {
+	if w, _ := record.(*state.Webhook); w.Owner() != "" {
+		rs.webhookGroups = append(rs.webhookGroups, w.Groups...)
+	}
 }
 
 // changes returns the command's changes, and the group that they belong to. No command changes two groups.

@@ -2,11 +2,11 @@ package audit
 
 import (
 	"encoding/json"
-	"net/url"
 	"reflect"
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/rules/notify"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -155,7 +155,7 @@ func webhookFields(w *state.Webhook) fields {
 		return nil
 	}
 	f := fields{
-		"url": redacted{w.URL, origin(w.URL) + "/[redacted]"}, "format": string(w.Format),
+		"url": redacted{w.URL, notify.PublicURL(w)}, "format": string(w.Format),
 		"event_types": w.EventTypes, "groups": w.Groups, "description": w.Description, "enabled": w.Enabled,
 		"secret": redact(w.Secret), "routing_key": redact(w.RoutingKey), "old_secret_expires_at": w.OldSecretUntil,
 	}
@@ -177,15 +177,6 @@ func webhookFields(w *state.Webhook) fields {
 	return f
 }
 
-// origin returns only the scheme and the host of a URL. The path may be a secret, and audit records are also logged.
-func origin(address string) string {
-	u, err := url.Parse(address)
-	if err != nil {
-		return ""
-	}
-	return u.Scheme + "://" + u.Host
-}
-
 func deliveryFields(r *state.Delivery) fields {
 	if !r.Manual && r.AttemptCount == 0 { // a full queue refused one of the command's events
 		return nil
@@ -198,6 +189,9 @@ func credentialFields(c *state.Credential) fields {
 		"name": c.Name, "scope": c.Scope, "groups": c.Groups, "instances": c.Instances, "rate_limit": c.RateLimit,
 		"created_at": c.CreatedAt, "expires_at": c.ExpiresAt, "secret": redact(c.Fingerprint),
 		"group_patterns": c.GroupPatterns, "claims": c.Claims,
+	}
+	if c.TrustsEmail {
+		f["trust_email"] = true
 	}
 	if c.BindToPod {
 		f["bind_to_pod"] = true

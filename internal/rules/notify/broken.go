@@ -9,7 +9,10 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// A webhook for people is broken while the service has disabled it, or once its AlarmWaitsSince is two minutes old.
+// A team's webhook is broken while its address is refused, or while it is disabled for lack of a team's admin.
+//
+// A webhook for people is also broken while the service has disabled it, or once its AlarmWaitsSince is two
+// minutes old.
 //
 //	AlarmWaitsSince is  when
 //	------------------  --------------------------------------------------------------------------------
@@ -28,22 +31,32 @@ func AnnounceBrokenWebhooks(d *state.Draft) {
 		w.BrokenSince = time.Time{}
 		if !old.Broken() {
 			event = model.EventWebhookBroken
-			data.Reason = whyBroken(&w)
 			w.BrokenSince = d.Now.UTC()
+			data.Reason = WhyBroken(&w)
 		}
 		d.PutWebhook(&w)
 		d.Emit(event, data)
 	}
 }
 
-// whyBroken explains why a webhook is broken. It includes neither the URL nor an error text, which may contain the URL.
-func whyBroken(w *state.Webhook) string {
-	if !w.Enabled {
-		return fmt.Sprintf("The %s webhook %s was disabled, because %s. Repair and enable it, or remove it.",
-			w.Format, w.ID, w.DisabledReason)
+// WhyBroken explains a webhook's alarm, or returns "" if it has none. It includes neither the URL nor an error text,
+// which may contain the URL.
+func WhyBroken(w *state.Webhook) string {
+	subject := fmt.Sprintf("The %s webhook %s", cmp.Or(w.Format, "JSON"), w.ID)
+	switch {
+	case !w.Broken():
+		return ""
+	case w.DisabledReason == state.DisabledAsUnmanaged:
+		return fmt.Sprintf("%s was disabled, because %s. Remove it, or enable it if you trust its receiver.",
+			subject, w.DisabledReason)
+	case !w.RefusedSince.IsZero():
+		return subject + " belongs to a team, and points at an address that teams may not call. Change its URL, or " +
+			"let the service's admin add the receiver's network to --webhook-allow-networks."
+	case !w.Enabled:
+		return fmt.Sprintf("%s was disabled, because %s. Repair and enable it, or remove it.", subject, w.DisabledReason)
 	}
-	return fmt.Sprintf("The %s webhook %s has not accepted an alarm since %s. `coordsvc webhook test %[2]s` shows why.",
-		w.Format, w.ID, w.AlarmWaitsSince.Format(time.RFC3339))
+	return fmt.Sprintf("%s has not accepted an alarm since %s. `coordsvc webhook test %s` shows why.",
+		subject, w.AlarmWaitsSince.Format(time.RFC3339), w.ID)
 }
 
 // alarmWaitsSince returns the new value of Webhook.AlarmWaitsSince after a delivery attempt.
@@ -118,7 +131,7 @@ func brokenWebhookQueries() AlarmQueries {
 			broken := s.Webhooks.BrokenOf(group)
 			byAge := broken.First(broken.Len)
 			oldest, newest := byAge[0], byAge[len(byAge)-1]
-			reason := whyBroken(newest) // people have already heard of the others
+			reason := WhyBroken(newest) // people have already heard of the others
 			if broken.Len > 1 {
 				reason += fmt.Sprintf(" `coordsvc webhook list` shows all %d broken webhooks.", broken.Len)
 			}

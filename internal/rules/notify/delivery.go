@@ -176,17 +176,13 @@ func FirstDelivery(s *state.State, webhook, eventKey string) *state.Delivery {
 	return first
 }
 
-// PublicURL returns a webhook's URL without credentials and query, so that it is safe in events and logs. With a
-// format, the path is a secret too.
+// PublicURL returns only the scheme and the host of a webhook's URL, because many receivers have their key in the path.
 func PublicURL(w *state.Webhook) string {
 	u, err := url.Parse(w.URL)
 	if err != nil {
 		return "[redacted]"
 	}
-	if w.Format != "" {
-		return u.Scheme + "://" + u.Host + "/[redacted]"
-	}
-	return (&url.URL{Scheme: u.Scheme, Host: u.Host, Path: u.Path, RawPath: u.RawPath}).String()
+	return u.Scheme + "://" + u.Host + "/[redacted]"
 }
 
 // ForgetWebhooks removes the unsent events and the deliveries of each deleted webhook, and then its record.

@@ -22,6 +22,7 @@ ROUTINE = 3.0
 
 
 def encode(value: Any) -> str:
+    _check_types(value, "checkpoint")
     text = json.dumps(value, ensure_ascii=False, separators=(",", ":"), allow_nan=False)
     if (size := len(text.encode())) > MAX_BYTES:
         raise ValueError(f"the checkpoint has {size} bytes of JSON; it may have {MAX_BYTES}")
@@ -30,9 +31,28 @@ def encode(value: Any) -> str:
     return text
 
 
+def _check_types(value: Any, field: str) -> None:
+    """Raise for a part that JSON lacks, or that the next step would misread."""
+    if isinstance(value, dict):
+        for key, item in value.items():
+            if not isinstance(key, str):
+                raise TypeError(f"{field} has the key {key!r}, which would come back as a string; write str(key)")
+            _check_types(item, f"{field}[{key!r}]")
+    elif isinstance(value, list | tuple):
+        for index, item in enumerate(value):
+            _check_types(item, f"{field}[{index}]")
+    elif not isinstance(value, str | int | float | None):
+        instead = "a string, a number, a list or a dict"
+        if isinstance(value, set | frozenset):
+            instead = "sorted(value)"
+        elif hasattr(value, "isoformat"):
+            instead = "value.isoformat()"
+        raise TypeError(f"{field} is a {type(value).__name__}, which JSON lacks; write {instead}")
+
+
 @functools.cache
 def _warn_of_types() -> None:
-    log.warning("a checkpoint will come back changed: JSON turns keys into strings, and tuples into lists")
+    log.warning("a checkpoint will come back changed: JSON turns tuples into lists")
 
 
 class Checkpoint:

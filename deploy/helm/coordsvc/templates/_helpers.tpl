@@ -43,7 +43,7 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | include "coordsvc.
 
 {{- define "coordsvc.store" -}}
 {{- /* No default is safe, because an upgrade that omits its values would start on an empty store. */ -}}
-{{- required "store: set it to embedded, kubernetes, postgres, consul or url. For an upgrade, repeat your values or add --reuse-values; an installation that never had a store uses postgres if postgres.existingSecret is set, and otherwise consul" .Values.store -}}
+{{- required "store: set it to embedded, kubernetes, postgres, consul or url. For an upgrade, repeat your values or add --reuse-values; an installation that never had a store uses postgres if postgres.existingSecret is set, and otherwise consul, and needs clusterName=kubernetes unless you have named its cluster" .Values.store -}}
 {{- end -}}
 
 {{- define "coordsvc.replicas" -}}

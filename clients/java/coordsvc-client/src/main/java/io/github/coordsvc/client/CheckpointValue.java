@@ -7,13 +7,11 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.atomic.AtomicBoolean;
 
 /** Turns a checkpoint into JSON and back. */
 final class CheckpointValue {
   private static final int MAX_BYTES = 1 << 10;
   private static final int MAX_DEPTH = 32;
-  private static final AtomicBoolean WARNED = new AtomicBoolean();
 
   private CheckpointValue() {}
 
@@ -46,7 +44,7 @@ final class CheckpointValue {
   }
 
   static String encode(Object value) {
-    requireJson(value, 0);
+    requireJson(value, "checkpoint", 0);
     String json = Json.write(value);
     int size = json.getBytes(StandardCharsets.UTF_8).length;
     if (size > MAX_BYTES) {
@@ -56,32 +54,41 @@ final class CheckpointValue {
     return json;
   }
 
-  private static void requireJson(Object value, int depth) {
-    boolean plain =
-        value == null
-            || value instanceof String
-            || value instanceof Boolean
-            || value instanceof Number number && Double.isFinite(number.doubleValue());
+  /** Throws for a part that JSON lacks, or that the next step would misread. */
+  private static void requireJson(Object value, String field, int depth) {
     if (depth > MAX_DEPTH) {
       throw new IllegalArgumentException("the checkpoint nests deeper than " + MAX_DEPTH);
     } else if (value instanceof Map<?, ?> members) {
-      warnUnless(members.keySet().stream().allMatch(String.class::isInstance));
-      members.values().forEach(item -> requireJson(item, depth + 1));
-    } else if (value instanceof Collection<?> items) {
-      warnUnless(items instanceof List);
-      items.forEach(item -> requireJson(item, depth + 1));
-    } else if (!plain) {
+      members.forEach((key, item) -> requireJson(item, fieldOf(field, key), depth + 1));
+    } else if (value instanceof List<?> items) {
+      int index = 0;
+      for (Object item : items) {
+        requireJson(item, field + "[" + index++ + "]", depth + 1);
+      }
+    } else if (value instanceof Collection<?>) {
       throw new IllegalArgumentException(
-          "a checkpoint is made of strings, finite numbers, booleans, maps and lists; not of this "
-              + value.getClass().getName());
+          field + " is a collection that would come back as a List; write List.copyOf(items)");
+    } else if (!isPlain(value)) {
+      throw new IllegalArgumentException(
+          field
+              + " is a "
+              + value.getClass().getName()
+              + "; write strings, finite numbers, booleans, maps and lists");
     }
   }
 
-  private static void warnUnless(boolean comesBack) {
-    if (!comesBack && !WARNED.getAndSet(true)) {
-      Background.warn(
-          "a checkpoint will come back changed: JSON turns keys into strings, and sets into lists",
-          null);
+  private static String fieldOf(String map, Object key) {
+    if (!(key instanceof String)) {
+      throw new IllegalArgumentException(
+          map + " has the key " + key + ", which would come back as a String; write it as one");
     }
+    return map + "." + key;
+  }
+
+  private static boolean isPlain(Object value) {
+    return value == null
+        || value instanceof String
+        || value instanceof Boolean
+        || value instanceof Number number && Double.isFinite(number.doubleValue());
   }
 }

@@ -6,9 +6,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Date;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import org.junit.jupiter.api.Test;
@@ -28,6 +30,22 @@ class CheckpointTest {
     Map<String, Object> page = Map.of("after", List.of("\"é\"", true));
     share.save(page);
     assertEquals(Optional.of(page), share.checkpoint(Map.class));
+  }
+
+  @Test
+  void saveRefusesWhatTheNextStepWouldMisread() {
+    Share share = new Share("s", 1);
+    Map.of(
+            "checkpoint.offsets has the key 0", Map.of("offsets", Map.of(0, 10)),
+            "checkpoint.seen[0] is a collection", Map.of("seen", List.of(Set.of("a"))),
+            "checkpoint.at is a java.util.Date", Map.of("at", new Date(0)))
+        .forEach(
+            (start, value) -> {
+              String message =
+                  assertThrows(IllegalArgumentException.class, () -> share.save(value))
+                      .getMessage();
+              assertEquals(start, message.substring(0, start.length()));
+            });
   }
 
   @Test
