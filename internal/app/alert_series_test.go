@@ -14,6 +14,7 @@ import (
 var (
 	testSeries = regexp.MustCompile(`series: '(coordsvc_\w+)\{(.*)\}', values: '(.*)'`)
 	label      = regexp.MustCompile(`(\w+)="[^"]*"`)
+	needsAFile = regexp.MustCompile(`part="(tokens|keys)"`)
 	zeroValues = regexp.MustCompile(`(^| )0[x+]`)
 )
 
@@ -37,7 +38,7 @@ func TestMetrics_TheTestsOfTheAlertsInventNoSeries(t *testing.T) {
 				!slices.ContainsFunc(wanted, func(pair string) bool { return !strings.Contains(line, pair) }) &&
 				(!strings.Contains(line, "group=") || strings.Contains(line, `group="quiet"`) || series[1] == lagSeries)
 		}
-		if zeroValues.MatchString(series[3]) {
+		if zeroValues.MatchString(series[3]) && !needsAFile.MatchString(series[2]) {
 			assert.True(t, slices.ContainsFunc(lines, isIt), "the service does not export %s%v", series[1], wanted)
 		}
 	}

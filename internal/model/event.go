@@ -91,7 +91,8 @@ const (
 	EventDetectionSuspended      EventType = "detection.suspended"
 	EventDetectionSuspendedEnded EventType = "detection.suspended_ended"
 
-	// EventWebhookBroken means that a webhook that notifies people, such as a chat's, cannot deliver alarms.
+	// EventWebhookBroken means that a webhook that notifies people, such as a chat's, cannot deliver alarms, or that
+	// the service no longer calls a team's webhook.
 	EventWebhookBroken      EventType = "webhook.broken"
 	EventWebhookBrokenEnded EventType = "webhook.broken_ended"
 	// EventWebhookDisabled means that the service has disabled an endpoint, after a 410 response or five days of

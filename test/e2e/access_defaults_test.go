@@ -142,9 +142,9 @@ func TestAViewerSeesNoSecretOfAWebhooksURLOrOfAWorkersError(t *testing.T) {
 		"/v1/webhooks", "/v1/webhooks/" + id + "/deliveries", "/v1/events", "/v1/peers", placement,
 		"/webhooks", "/webhooks/" + id, "/events", "/groups/default",
 	} {
-		shown := server.with(viewer).dump(leakProbe{method: http.MethodGet, target: path})
-		assert.Contains(t, shown, "200 OK", path)
-		assert.NotContains(t, shown, marker, path)
+		shown := server.with(viewer).fetch(path, nil)
+		assert.Equal(t, http.StatusOK, shown.status, path)
+		assert.NotContains(t, shown.text, marker, path)
 	}
 	assert.NotContains(t, server.logged(), marker)
 }
