@@ -35,6 +35,7 @@ func withOffice(t *testing.T, story func(*testing.T, *office)) {
 		o := &office{status: map[string]int{}, bodies: map[string][]string{}}
 		o.rig = newRig(t, func(options *Options) {
 			options.Transport = o
+			options.AllowNetworks = parsePrefixes("127.0.0.1/32")
 			options.RetrySchedule = nil
 		})
 		story(t, o)

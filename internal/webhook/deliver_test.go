@@ -120,7 +120,7 @@ func TestRun_GoneDisablesTheEndpoint(t *testing.T) {
 	r.await("webhook.disabled", func() bool { return len(r.events(model.EventWebhookDisabled)) == 1 })
 	event := r.events(model.EventWebhookDisabled)[0]
 	assert.Equal(t, hook.ID, event.Data.WebhookID)
-	assert.Equal(t, rc.URL+"/x", event.Data.URL, "neither credentials nor query")
+	assert.Equal(t, rc.URL+"/[redacted]", event.Data.URL, "only the host")
 	assert.Equal(t, "the receiver answered 410 Gone", event.Data.Reason)
 	assert.Positive(t, event.Data.Epoch)
 	v := r.webhook(hook.ID)

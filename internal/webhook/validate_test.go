@@ -88,7 +88,7 @@ func TestCreate_RefusesInvalidRegistrations(t *testing.T) {
 			Registration{URL: "http://good.internal/", EventTypes: many(65)}, []string{"/event_types"},
 		},
 		"groups": {
-			Registration{URL: "http://good.internal/", Groups: []string{"a", "", "b\n", "\xff", long}},
+			Registration{URL: "http://good.internal/", Groups: []string{"a", "", "b\nc", "\xff", long}},
 			[]string{"/groups/1", "/groups/2", "/groups/3", "/groups/4"},
 		},
 		"description": {

@@ -79,7 +79,8 @@ func TestATeamSeesNothingOfAnotherGroup(t *testing.T) {
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), "tokens.yaml")
 	bound := newToken(t, file, "admin", "--group", "orders", "--group-pattern", "bill*")
-	s := serve(t, t.TempDir(), append([]string{"--auth-file", file}, timeless...)...)
+	flags := []string{"--auth-file", file, "--webhook-allow-networks", "127.0.0.1"}
+	s := serve(t, t.TempDir(), append(flags, timeless...)...)
 	all := s.with(newToken(t, file, "admin", "--name", "all"))
 	eventually(t, "the token is in force", func() bool { return all.fetch("/", nil).status == http.StatusOK })
 	team := s.with(bound)

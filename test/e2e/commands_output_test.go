@@ -40,6 +40,8 @@ func TestReadingCommandsPassDeadReplicasAndPrintTextOrJSON(t *testing.T) {
 		assert.NoError(t, json.NewDecoder(strings.NewReader(asJSON.out)).Decode(&first), line)
 	}
 	assert.Contains(t, operate(t, servers, "drain", "w-9").err, "check --group")
-	assert.Contains(t, operate(t, servers, "shutdown", "--instance-id", "w-9").err, "check --group")
+	forgotten := operate(t, servers, "shutdown", "--instance-id", "w-9")
+	assert.NotZero(t, forgotten.code)
+	assert.Contains(t, forgotten.err, `is a worker of the group "orders"`)
 	assert.Empty(t, operate(t, servers, "shutdown", "--instance-id", "w-9", "--group", "orders").err)
 }

@@ -24,7 +24,7 @@ func fillTeam(t *testing.T, store storeCopy, build string) {
 	t.Helper()
 	file := filepath.Join(t.TempDir(), "tokens.yaml")
 	token := newToken(t, file, "admin", "--group-pattern", "feed*")
-	s := store.serve(t, build, "--auth-file", file)
+	s := store.serve(t, build, "--auth-file", file, "--webhook-allow-networks", "127.0.0.1")
 	s.with(token).post(201, "/v1/webhooks", object{
 		"url": "http://127.0.0.1:1/", "groups": []string{"feeds"}, "event_types": []string{"store.*"},
 	})
