@@ -37,8 +37,8 @@ func (a *API) applyContract(next apigen.StrictHandlerFunc, operation string) api
 	}
 }
 
-// checkParameters rejects a filter value outside its enumeration, which would silently match nothing. It also rejects an
-// empty filter, which would match everything, and a limit of 0, which would be taken for the default.
+// checkParameters rejects a filter value outside its enumeration, which would silently match nothing. It also rejects
+// an empty filter, which would match everything, and a limit of 0, which would be taken for the default.
 func (a *API) checkParameters(operation string, params reflect.Value) error {
 	call := a.opts.Spec.Calls[operation]
 	for _, p := range call.Parameters {

@@ -32,7 +32,8 @@ func TestRequireKnownHost(t *testing.T) {
 		{Options{InsecureNoAuth: true}, foreign, true},
 		{Options{InsecureNoAuth: true, AllowedHosts: allowed}, foreign, false},
 	} {
-		r, w := httptest.NewRequestWithContext(t.Context(), http.MethodGet, "/v1/backup", http.NoBody), httptest.NewRecorder()
+		r := httptest.NewRequestWithContext(t.Context(), http.MethodGet, "/v1/backup", http.NoBody)
+		w := httptest.NewRecorder()
 		r.Host = c.host
 		requireKnownHost(http.NotFoundHandler(), &c.o).ServeHTTP(w, r)
 		assert.Equal(t, c.serves, w.Code != http.StatusForbidden, c.host)

@@ -5,17 +5,16 @@ import (
 	"strings"
 )
 
-// secretsInText match the places where an error's text usually has a secret. The first group of each is that secret.
-var secretsInText = []*regexp.Regexp{
-	// A URL's user and password. People rarely escape a slash or an @ in the password.
-	regexp.MustCompile(`://([^\s/:@]*:\S*|[^\s/]*)@`),
-	// The same, if the worker has cut its text off before the @. A number after the colon is a port.
-	regexp.MustCompile(`://[^\s/:@\[]*:(\d*[^\s\d/@)'".,:;…][^\s/@]*)$`),
-	// A value in a query or a fragment. Some libraries print it without the URL's host.
-	regexp.MustCompile(`[?&#][\w.%\[\]-]+=([^\s&#'"<>]+)`),
-	// A password in the connection string of a database.
-	regexp.MustCompile(`(?i)\b(?:password|pwd)=('[^']*'|[^\s;&'"]+)`),
-}
+// These match the places where an error's text usually has a secret. The first group of each is that secret.
+var (
+	// People rarely escape a slash or an @ in a URL's password.
+	urlCredentials = regexp.MustCompile(`://([^\s/:@]*:\S*|[^\s/]*)@`)
+	// The worker may have cut its text off before the @. A number after the colon is a port.
+	cutOffPassword = regexp.MustCompile(`://[^\s/:@\[]*:(\d*[^\s\d/@)'".,:;…][^\s/@]*)$`)
+	// Some libraries print a query or a fragment without the URL's host.
+	queryValue       = regexp.MustCompile(`[?&#][\w.%\[\]-]+=([^\s&#'"<>]+)`)
+	databasePassword = regexp.MustCompile(`(?i)\b(?:password|pwd)=('[^']*'|[^\s;&'"]+)`)
+)
 
 // MaskSecrets replaces the credentials and the query values of the URLs in a worker's error by asterisks. The text
 // never grows, so it stays within its limit.
@@ -23,7 +22,7 @@ func MaskSecrets(text string) string {
 	if !strings.ContainsAny(text, ":=") {
 		return text
 	}
-	for _, pattern := range secretsInText {
+	for _, pattern := range []*regexp.Regexp{urlCredentials, cutOffPassword, queryValue, databasePassword} {
 		var masked strings.Builder
 		done := 0
 		for _, found := range pattern.FindAllStringSubmatchIndex(text, -1) {

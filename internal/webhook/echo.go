@@ -25,7 +25,7 @@ func withoutSecrets(w *state.Webhook, response string) string {
 	if u, err := url.Parse(w.URL); err == nil && len(u.Path) > 1 {
 		path = u.Path // a page for "not found" often repeats it
 	}
-	for at := 0; at < len(response); at++ {
+	for at := range len(response) {
 		rest := response[at:]
 		isSecret := len(rest) >= secretPrefixBytes && strings.Contains(secrets, rest[:secretPrefixBytes])
 		if isSecret || path != "" && strings.HasPrefix(rest, path) {

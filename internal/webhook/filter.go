@@ -37,7 +37,7 @@ func checkGroup(s *state.State, pointer, group string, f *fieldErrors) string {
 		return group
 	}
 	group = checkFilter(pointer, group, maxNameBytes, f)
-	if !s.HasGroup(group) && (strings.Contains(group, ",") || strings.ContainsFunc(group, unicode.IsSpace)) {
+	if !s.HasGroup(group) && strings.ContainsAny(group, ", ") {
 		f.add(pointer, "%.64q looks like a list, and no group has that name; give each group by itself", group)
 	}
 	return group
