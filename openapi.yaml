@@ -6617,7 +6617,7 @@ components:
         last_kept: {type: integer, format: int64, minimum: 0, description: 'The newest entry that is left, in `store.rolled_back`.'}
         last_lost: {type: integer, format: int64, minimum: 0, description: 'The newest entry known to be lost, in `store.rolled_back`.'}
         webhook_id: {type: string}
-        url: {type: string, description: 'Without credentials and query.'}
+        url: {type: string, description: 'With only its scheme and host.'}
         reason: {type: string}
     EventList:
       type: object

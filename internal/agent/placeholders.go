@@ -38,7 +38,7 @@ func checkPasted(argument, name, value string) error {
 	case strings.HasPrefix(value, "-"): // also within an argument, which a shell may split into words
 		danger = "begins with a dash, like an option"
 	case argument != placeholder && !inertText.MatchString(value):
-		danger = "has a character that a shell interprets"
+		danger = "has a character that a shell interprets, and is not a whole argument"
 	default:
 		return nil
 	}

@@ -22,6 +22,7 @@ func TestFilters_AreTrimmedAndNeitherEmptyNorLists(t *testing.T) {
 		{"group", " ", 422, "is empty"},
 		{"group", "bill, mail", 422, "looks like a list"},
 		{"group", "bill mail", 422, "looks like a list"},
+		{"group", "bill*", 422, "or a pattern"},
 		{"instance_id", "w-* ", 201, `"w-*"`},
 		{"instance_id", " ", 422, "is empty"},
 		{"subscription", "s-a, s-b", 422, "no list or range"},

@@ -37,8 +37,8 @@ func ProblemTypes() []ProblemType { //nolint:funlen // a table
 		},
 		{
 			"forbidden", http.StatusForbidden, "The token does not allow it",
-			"The token's scope, groups or instances do not cover the request.",
-			"With another token, or with one of the token's groups as `group`.",
+			"The token's scope, groups or instances do not cover the request, or coordsvc does not serve its `Host`.",
+			"With another token, or with one of the token's groups as `group`. For a host, see `--allowed-hosts`.",
 		},
 		{
 			"cross-site", http.StatusForbidden, "Cross-site requests are refused",

@@ -92,11 +92,36 @@ func (d *decoder) readIdentity(node *yaml.Node) (id Identity, key string) {
 	if id.Issuer != "" && id.Audience == "" {
 		d.addError(node, "audience is missing; without it, the issuer's tokens for other services would pass")
 	}
+	if owners := ownerClaims(id.Issuer); owners != nil && !id.restrictsOneOf(owners) {
+		d.addError(node, "anyone can get a token of this issuer, so name your own with one of the claims %s",
+			strings.Join(owners, ", "))
+	}
 	d.validate(id.Principal, fields)
 	conditions := strings.Join(id.Conditions(), " ")
 	id.Name = strings.ToValidUTF8(conditions[:min(len(conditions), maxTextBytes)], "")
 	id.Key = Fingerprint(fmt.Appendf(nil, "%q %q %q", id.Issuer, id.Audience, id.Claims))[:12]
 	return id, conditions + " as " + string(id.Scope)
+}
+
+// ownerClaims returns the claims that say whose job a token is for, if anyone can run a job at the issuer.
+func ownerClaims(issuer string) []string {
+	switch issuer {
+	case "https://token.actions.githubusercontent.com":
+		return strings.Fields("repository repository_id repository_owner repository_owner_id enterprise enterprise_id " +
+			"sub workflow_ref job_workflow_ref actor actor_id")
+	case "https://gitlab.com":
+		return strings.Fields("project_path project_id namespace_path namespace_id job_project_path job_project_id " +
+			"job_namespace_path job_namespace_id sub ci_config_ref_uri user_id user_login groups groups_direct email")
+	}
+	return nil
+}
+
+// restrictsOneOf reports whether the entry requires one of the claims to have some value, and not just any.
+func (id *Identity) restrictsOneOf(claims []string) bool {
+	matchesAll := func(pattern string) bool { return strings.Trim(strings.TrimPrefix(pattern, "repo:"), "*/") == "" }
+	return slices.ContainsFunc(claims, func(claim string) bool {
+		return id.Claims[claim] != nil && !slices.ContainsFunc(id.Claims[claim], matchesAll)
+	})
 }
 
 func (d *decoder) claims(node *yaml.Node) map[string][]string {

@@ -62,3 +62,24 @@ func TestDecode_NeedsRightsAddUpOnlyIfIdentitiesOverlap(t *testing.T) {
 	_, faults := decode([]byte("rights_add_up: false\n" + goodIdentity))
 	assert.Contains(t, newInvalidError("f", faults).Error(), "f:1: rights_add_up can only be true")
 }
+
+func TestDecode_AnIdentityOfAPublicIssuerMustNameItsOwner(t *testing.T) {
+	t.Parallel()
+	const github, gitlab = "https://token.actions.githubusercontent.com", "https://gitlab.com/"
+	for _, c := range []struct {
+		issuer, claims string
+		refused        bool
+	}{
+		{github, "ref: refs/heads/main", true},
+		{github, `repository: "*/*"`, true},
+		{github, `sub: "repo:*"`, true},
+		{github, `repository: "example/*"`, false},
+		{gitlab, "ref_protected: true", true},
+		{gitlab, "project_path: example/shop", false},
+		{"https://gitlab.example", "ref_protected: true", false},
+	} {
+		_, faults := decode([]byte(`identities: [{issuer: "` + c.issuer + `", audience: a, scope: viewer, claims: {` +
+			c.claims + "}}]"))
+		assert.Equal(t, c.refused, len(faults) > 0, "%v: %v", c, faults)
+	}
+}

@@ -61,9 +61,10 @@ announces the shutdown, forwards the signal, and gives the program --drain-timeo
   --elect           run the program only while this agent leads an election
 
 With --each, the program gets COORDSVC_SUBSCRIPTION, COORDSVC_INDEX and COORDSVC_FENCING_TOKEN,
-which also replace {subscription}, {index} and {fencing_token} in its arguments. A step reads
-COORDSVC_CHECKPOINT, and writes its next checkpoint to the file in COORDSVC_CHECKPOINT_FILE. A
-program can report its progress to the URL in COORDSVC_AGENT: see docs/details/agent.md.
+which also replace {subscription}, {index} and {fencing_token} in its arguments. A subscription fails
+if its name could become shell code or an option there. A step reads COORDSVC_CHECKPOINT, and writes
+its next checkpoint to the file in COORDSVC_CHECKPOINT_FILE. A program can report its progress to
+the URL in COORDSVC_AGENT: see docs/details/agent.md.
 
 The agent exits with the program's exit code.`,
 		Example: `  coordsvc agent --server http://a:8080,http://b:8080 --group orders --instance-id "$HOSTNAME" \
@@ -113,7 +114,7 @@ The agent exits with the program's exit code.`,
 		"the signal that stops the program (default TERM, or the one that the agent got)")
 	flags.BoolVar(&o.Recycle, "recycle", false, "restart the program when it exits with 0")
 	flags.BoolVar(&o.StopOnLost, "stop-on-lost", false,
-		"stop the program when another process has taken over one of its subscriptions")
+		"stop the program when another process has taken over one of its subscriptions; on with a fixed --subscriptions")
 	flags.BoolVar(&o.Overstay, "overstay", false,
 		"do not kill the program at the end of --drain-timeout; it then shows as overdue")
 	flags.StringVar(&o.Endpoint, "endpoint", o.Endpoint,
@@ -136,6 +137,10 @@ The agent exits with the program's exit code.`,
 }
 
 func (f *agentFlags) run(cmd *cobra.Command, s *streams, args []string) error {
+	// A program whose subscriptions are fixed cannot give one up, so it would run that work beside the new owner.
+	if o := &f.options; !cmd.Flags().Changed("stop-on-lost") && !o.StopOnLost {
+		o.StopOnLost = len(o.Worker.Subscriptions) > 0 && o.StateFile+o.StateCommand == ""
+	}
 	// Keep the agent's heap small, so that it leaves memory to the program.
 	debug.SetGCPercent(25)
 	o := &f.options

@@ -16,7 +16,11 @@ func refuseEmptyFilters(cmd *cobra.Command, args []string) error {
 	if strings.HasSuffix(cmd.Use, groupArgument) && slices.ContainsFunc(args, isBlank) {
 		return usageError("the group %s", advice)
 	}
-	for _, name := range []string{"group", "instance-id", "subscription", "type", "status", "label"} {
+	filters := []string{"group", "instance-id", "subscription", "type", "status", "label"}
+	if cmd.GroupID == runSection { // there, the others describe a worker
+		filters = []string{"group"}
+	}
+	for _, name := range filters {
 		flag := cmd.Flags().Lookup(name)
 		if flag == nil || !flag.Changed {
 			continue

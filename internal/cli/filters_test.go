@@ -13,6 +13,7 @@ func TestRefuseEmptyFilters(t *testing.T) {
 		"webhook add http://127.0.0.1:1/ --group", "webhook add http://127.0.0.1:1/ --group a --group",
 		"silence add --for 1h --reason r --group a --instance-id", "silence add --for 1h --reason r --subscription",
 		"silence end sil_1 --group", "orphans dismiss s --group", "drain w --group", "events --type", "status --check",
+		"heartbeat --instance-id w --group",
 	} {
 		for _, empty := range []string{"", " "} {
 			code, _, errOut := execute(t, nil, append(strings.Fields(command), empty, "--server", service.URL)...)

@@ -104,9 +104,6 @@ func wrapArgs(c *cobra.Command) {
 		if err := check(cmd, args); err != nil {
 			return wrongUsage(cmd, args, err)
 		}
-		if cmd.GroupID == runSection { // these flags describe a worker, and filter nothing
-			return nil
-		}
 		return refuseEmptyFilters(cmd, args)
 	}
 	for _, sub := range c.Commands() {

@@ -146,7 +146,8 @@ func tokenRevokeCommand(s *streams) *cobra.Command {
 		Use:   "revoke NAME",
 		Short: "Remove the tokens of a name from the token file",
 		Long: `Remove a name's tokens from the token file. Each replica refuses them within a second of getting the
-changed file.`,
+changed file. If a team has no admin's token or identity left, coordsvc also disables its webhooks.
+Otherwise they stay, so check their added_by in the output of webhook list -o json.`,
 		Example: `  coordsvc token revoke --auth-file tokens.yaml alice
   coordsvc token revoke --auth-file tokens.yaml orders-worker --keep-newest`,
 		Args: cobra.ExactArgs(1),

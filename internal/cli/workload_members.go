@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
+	"net/url"
 	"slices"
 
 	"github.com/spf13/cobra"
@@ -19,9 +20,9 @@ func workloadAddCommand(s *streams) *cobra.Command {
 	var config string
 	cmd := &cobra.Command{
 		Use: "add GROUP SUBSCRIPTION...", Short: "Add members, or replace their config", Args: cobra.MinimumNArgs(2),
-		Long: `Add members, which are subscriptions that come and go at run time. Adding a member again replaces
-its config, and restarts it if the config has changed. With - as the name, read the names from
-standard input.`,
+		Long: `Add members, which are subscriptions that come and go at run time. For an existing member, --config
+replaces its config, and restarts it if that has changed. Commas separate names. With - as the
+name, read one name from each line of standard input.`,
 		Example: `  coordsvc workload add pollers tenant-acme --config '{"plan": "gold"}'`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			var value *json.RawMessage
@@ -35,7 +36,13 @@ standard input.`,
 				return err
 			}
 			client.warnOfUnknownGroups(cmd.Context(), args[0])
-			_, err = editMembers(cmd.Context(), client, args[0], names, func(names []string) rest.MemberEdit {
+			edited := names
+			if !cmd.Flags().Changed("config") { // the API would remove the config of an existing member
+				if edited, err = withoutMembers(cmd.Context(), client, args[0], names); err != nil {
+					return err
+				}
+			}
+			_, err = editMembers(cmd.Context(), client, args[0], edited, func(names []string) rest.MemberEdit {
 				var put []rest.Member
 				for _, name := range names {
 					put = append(put, rest.Member{Subscription: name, Config: value})
@@ -48,9 +55,26 @@ standard input.`,
 			return err
 		},
 	}
-	cmd.Flags().StringVar(&config, "config", "", "JSON of up to 1 KiB, which the owner receives")
+	cmd.Flags().StringVar(&config, "config", "", "JSON of up to 1 KiB, which the owner receives; null for none")
 	client.registerInGroup(cmd)
 	return cmd
+}
+
+// withoutMembers returns the names that are not members of a group yet.
+func withoutMembers(ctx context.Context, client *clientFlags, group string, names []string) ([]string, error) {
+	query := url.Values{}
+	if len(names) == 1 {
+		query.Set("prefix", names[0])
+	}
+	members, err := getAll[rest.Member](ctx, client, workloadPath(group)+"/members", query)
+	if err != nil && !notFound(err) {
+		return nil, err
+	}
+	existing := make(map[string]bool, len(members))
+	for i := range members {
+		existing[members[i].value.Subscription] = true
+	}
+	return slices.DeleteFunc(slices.Clone(names), func(name string) bool { return existing[name] }), nil
 }
 
 func workloadRemoveCommand(s *streams) *cobra.Command {

@@ -212,7 +212,7 @@ type EventData struct {
 	LastKept  uint64     `json:"last_kept,omitempty"`
 	LastLost  uint64     `json:"last_lost,omitempty"`
 
-	// WebhookID and URL are set in webhook.*, the URL without credentials and query. Reason is set in webhook.*,
+	// WebhookID and URL are set in webhook.*, the URL with only its host. Reason is set in webhook.*,
 	// peer.removed and peer.drain_request*.
 	WebhookID string `json:"webhook_id,omitempty"`
 	URL       string `json:"url,omitempty"`

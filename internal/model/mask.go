@@ -7,8 +7,11 @@ import (
 
 // These match the places where an error's text usually has a secret. The first group of each is that secret.
 var (
-	// People rarely escape a slash or an @ in a URL's password.
-	urlCredentials = regexp.MustCompile(`://([^\s/:@]*:\S*|[^\s/]*)@`)
+	// People rarely escape a slash or an @ in a URL's password. JSON may escape the slashes.
+	urlCredentials = regexp.MustCompile(`:\\?/\\?/([^\s/:@]*:\d*[^\s\d/]\S*|[^\s/]*)@`)
+	// Go's driver for MySQL has a URL without a scheme, and Python's urllib takes a password for a port.
+	mysqlPassword  = regexp.MustCompile(`\w:(\S+)@(?:tcp|unix)\(`)
+	passwordAsPort = regexp.MustCompile(`nonnumeric port: '(\S+)@`)
 	// The worker may have cut its text off before the @. A number after the colon is a port.
 	cutOffPassword = regexp.MustCompile(`://[^\s/:@\[]*:(\d*[^\s\d/@)'".,:;…][^\s/@]*)$`)
 	// Some libraries print a query or a fragment without the URL's host.
@@ -22,7 +25,9 @@ func MaskSecrets(text string) string {
 	if !strings.ContainsAny(text, ":=") {
 		return text
 	}
-	for _, pattern := range []*regexp.Regexp{urlCredentials, cutOffPassword, queryValue, databasePassword} {
+	for _, pattern := range []*regexp.Regexp{
+		urlCredentials, mysqlPassword, passwordAsPort, cutOffPassword, queryValue, databasePassword,
+	} {
 		var masked strings.Builder
 		done := 0
 		for _, found := range pattern.FindAllStringSubmatchIndex(text, -1) {

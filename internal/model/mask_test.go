@@ -19,13 +19,17 @@ func TestMaskSecrets(t *testing.T) {
 		{"postgres://ann:a/b@c@db/shop, redis://:s3cret@cache", "postgres://***@db/shop, redis://***@cache"},
 		{"cut off: postgres://ann:hunt", "cut off: postgres://ann:***"},
 		{"host=db password=s3cret user=ann", "host=db password=*** user=ann"},
+		{"open app:s3cret@tcp(db:3306)/shop", "open app:***@tcp(db:3306)/shop"},
+		{"nonnumeric port: 's3cret@db.example'", "nonnumeric port: '***@db.example'"},
+		{`{"url":"https:\/\/ann:s3cret@h\/x"}`, `{"url":"https:\/\/***@h\/x"}`},
+		{"redis://ann:123456@cache", "redis://***@cache"},
 		{"Server=db;Pwd=s3cret;", "Server=db;Pwd=***;"},
 	} {
 		assert.Equal(t, c[1], MaskSecrets(c[0]))
 	}
 	for _, text := range []string{
 		"", "KeyError: 'after'", "no route to http://db:5432", "refused (http://db:5432).", "http://[::1]:80",
-		"see https://social.example/@ann, or mail ann@example.com", "why? n=3 & m=4",
+		"see https://social.example/@ann, or mail ann@example.com", "why? n=3 & m=4", "https://a.example:8443/@ann",
 	} {
 		assert.Equal(t, text, MaskSecrets(text))
 	}

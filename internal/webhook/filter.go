@@ -31,14 +31,14 @@ func checkGroups(s *state.State, groups, current []string, f *fieldErrors) (list
 	return list
 }
 
-// checkGroup accepts a name with a comma or a space only if that group exists.
+// checkGroup accepts a name with a comma, a space or a wildcard only if that group exists.
 func checkGroup(s *state.State, pointer, group string, f *fieldErrors) string {
 	if s.HasGroup(group) {
 		return group
 	}
 	group = checkFilter(pointer, group, maxNameBytes, f)
-	if !s.HasGroup(group) && strings.ContainsAny(group, ", ") {
-		f.add(pointer, "%.64q looks like a list, and no group has that name; give each group by itself", group)
+	if !s.HasGroup(group) && strings.ContainsAny(group, ", *?") {
+		f.add(pointer, "%.64q looks like a list or a pattern, and no group has that name; name each group", group)
 	}
 	return group
 }

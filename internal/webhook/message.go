@@ -82,7 +82,10 @@ func linkTo(dashboard, group string, a *alarmState) string {
 }
 
 func (a *alarmState) resolvedLines() []string {
-	if a.IsAboutService() {
+	switch {
+	case a.IsAboutService() && a.group != "": // another team's webhook may still be broken
+		return []string{fmt.Sprintf("Resolved for the team of %s: %s.", clipName(a.group), a.Resolved)}
+	case a.IsAboutService():
 		return []string{"Resolved: " + a.Resolved + "."}
 	}
 	return []string{

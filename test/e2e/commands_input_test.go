@@ -60,3 +60,15 @@ func TestCommandsReadAListUnlessThatNameExists(t *testing.T) {
 		assert.Equal(t, "g would be declared", s.prints("workload", "apply", "--dry-run", savedAs(t, printed)))
 	}
 }
+
+func TestAddingAMemberAgainKeepsItsConfig(t *testing.T) {
+	t.Parallel()
+	s := serve(t, t.TempDir())
+	config := func() any { return s.get("/v1/workloads/g/subscriptions/t-1")["config"] }
+	s.prints("workload", "add", "g", "t-1", "--config", `"gold"`)
+	assert.Contains(t, s.prints("workload", "add", "g", "t-1"), "0 added, 0 changed")
+	assert.Contains(t, s.prints("workload", "add", "g", "t-{1..2}"), "1 added, 0 changed")
+	assert.Equal(t, "gold", config())
+	s.prints("workload", "add", "g", "t-1", "--config", "null")
+	assert.Nil(t, config())
+}

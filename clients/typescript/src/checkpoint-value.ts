@@ -20,13 +20,11 @@ const INSTEAD: Record<string, string> = {
   BigInt: "String(number)",
 };
 
-/** JSON empties a Set or a Map, and turns a Date into a string, with which no Date compares. */
+/** JSON empties a Set or a Map, drops private fields, and turns a Date into a string, with which no Date compares. */
 function refuseMisread(value: unknown, path: string[]): void {
   if (typeof value !== "bigint" && (typeof value !== "object" || value === null)) return;
-  const kind = Object.prototype.toString.call(value).slice("[object ".length, -1);
-  const converts = typeof (value as Fields).toJSON === "function";
-  if ((kind === "Object" || kind === "Array") && !converts) return;
-  const type = kind === "Object" ? (value.constructor?.name ?? kind) : kind;
+  const type: string = Object.getPrototypeOf(value)?.constructor?.name ?? "Object";
+  if (type === "Object" || type === "Array") return;
   const field = ["checkpoint", ...path].join(".");
   const instead = INSTEAD[type] ?? "a string, a number, an array or a plain object";
   throw new TypeError(`${field} is a ${type}, which would not come back as one; write ${instead}`);
@@ -50,10 +48,6 @@ export function encode(value: unknown, last: string, warn: (message: string) => 
       );
       erases ||= (path.reduce((old, name) => old?.[name], JSON.parse(last)) ?? null) !== null;
       return null;
-    }
-    const type = Object(given) === given ? (Object.getPrototypeOf(given)?.constructor?.name ?? "Object") : "Object";
-    if (type !== "Object" && type !== "Array") {
-      warnOnce(`a checkpoint has a ${type}, which will come back as plain JSON; convert it yourself`, warn);
     }
     paths.set(part, path);
     return part;

@@ -3,17 +3,19 @@ import { test } from "node:test";
 import { type Share, tryStep } from "../src/index.js";
 
 class Cursor {
-  after = 1;
+  readonly #after = 1;
+  get after(): number {
+    return this.#after;
+  }
 }
 
-test("what JSON lacks keeps the last value or changes its type, with one warning", async (t) => {
+test("what JSON lacks keeps the last value, with one warning", async (t) => {
   const warn = t.mock.method(console, "warn", () => {});
   for (const [checkpoint, result, wanted, warnings] of [
     [6, Math.max(), 6, 1],
     [undefined, Math.max(), undefined, 0],
     [{ at: ["a", 9] }, { at: ["b", NaN] }, { at: ["a", 9] }, 1],
     [{ id: 1, until: null }, { id: 2, until: NaN }, { id: 2, until: null }, 0],
-    [1, [new Cursor(), new Cursor()], [{ after: 1 }, { after: 1 }], 1],
     [1, [2 ** 62, 1e21, 0.1 + 0.2, { constructor: null }], [2 ** 62, 1e21, 0.1 + 0.2, { constructor: null }], 0],
   ]) {
     warn.mock.resetCalls();
@@ -27,6 +29,7 @@ for (const [result, message] of [
   [{ by: [new Map([[1, 2]])] }, /checkpoint\.by\.0 is a Map.*fromEntries/],
   [new Date(0), /checkpoint is a Date.*getTime/],
   [{ next: new URL("http://a.example/") }, /checkpoint\.next is a URL/],
+  [new Cursor(), /checkpoint is a Cursor.*a plain object/],
   [{ id: 1n }, /checkpoint\.id is a BigInt.*String/],
 ] as const) {
   test(`a step fails if ${message.source}`, async () => {

@@ -1104,7 +1104,7 @@ type EventData struct {
 	// Uncovered The subscriptions that no healthy worker serves.
 	Uncovered *[]string `json:"uncovered,omitempty"`
 
-	// URL Without credentials and query.
+	// URL With only its scheme and host.
 	URL *string `json:"url,omitempty"`
 
 	// Version The worker's label `version`, in `run.failed`.

@@ -43,6 +43,9 @@ func AnnounceBrokenWebhooks(d *state.Draft) {
 // which may contain the URL.
 func WhyBroken(w *state.Webhook) string {
 	subject := fmt.Sprintf("The %s webhook %s", cmp.Or(w.Format, "JSON"), w.ID)
+	if w.OfTeam {
+		subject += " of the team of " + w.Owner()
+	}
 	switch {
 	case !w.Broken():
 		return ""
@@ -50,7 +53,7 @@ func WhyBroken(w *state.Webhook) string {
 		return fmt.Sprintf("%s was disabled, because %s. Remove it, or enable it if you trust its receiver.",
 			subject, w.DisabledReason)
 	case !w.RefusedSince.IsZero():
-		return subject + " belongs to a team, and points at an address that teams may not call. Change its URL, or " +
+		return subject + " points at an address that teams may not call. Change its URL, or " +
 			"let the service's admin add the receiver's network to --webhook-allow-networks."
 	case !w.Enabled:
 		return fmt.Sprintf("%s was disabled, because %s. Repair and enable it, or remove it.", subject, w.DisabledReason)
@@ -133,7 +136,7 @@ func brokenWebhookQueries() AlarmQueries {
 			oldest, newest := byAge[0], byAge[len(byAge)-1]
 			reason := WhyBroken(newest) // people have already heard of the others
 			if broken.Len > 1 {
-				reason += fmt.Sprintf(" `coordsvc webhook list` shows all %d broken webhooks.", broken.Len)
+				reason += fmt.Sprintf(" `coordsvc webhook list` shows all %d broken webhooks of its owner.", broken.Len)
 			}
 			return oldest.BrokenSince, reason
 		},

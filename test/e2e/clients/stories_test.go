@@ -81,7 +81,7 @@ func agentWorker(binary, kind string) []string {
 	}
 	flags := map[string]string{
 		"placed": "--each s-{0..1},t-{..}", "elected": "--elect chief",
-		"reporting": "--instance-id w --subscriptions s --stop-on-lost",
+		"reporting": "--instance-id w --subscriptions s",
 	}
 	return slices.Concat([]string{binary, "agent"}, strings.Fields(flags[kind]), []string{"--", stories + "job.sh"})
 }

@@ -3,6 +3,7 @@
 import asyncio
 import contextlib
 import contextvars
+import dataclasses
 import datetime
 from collections.abc import AsyncIterator, Callable, Mapping
 from signal import SIGINT, SIGTERM
@@ -46,6 +47,7 @@ async def run_projections(
     checkpoints: AsyncEngine,
     config: SubscriptionConfig | None = None,
     poll: float = 0.1,
+    skip_failed: bool = False,
     **options: Any,
 ) -> None:
     """Run the projections that the service gives to this process, until SIGTERM or SIGINT.
@@ -56,16 +58,17 @@ async def run_projections(
     checkpoints: the engine of the SQLite or PostgreSQL database with the library's table projection_checkpoints.
         The table coordsvc_fences is created there, and refuses the checkpoints of an owner that was replaced.
         On PostgreSQL, a new owner ends the session of a former owner that is frozen inside a transaction.
-    config: by default a projection stops at an event that fails, and the service retries it. Set
-        continue_on_error=False in your own config too, or even a database's brief failure skips an event.
+    config: the library's settings. skip_failed replaces its continue_on_error.
     poll: seconds between two looks for new events. It needs no event bus.
+    skip_failed: go on after an event that fails, even if only the database was briefly away. By default the
+        projection stops at that event, and the service retries it.
     options: those of `coordsvc.run`.
 
     An event is handled at least once. Write through `transaction` to apply it exactly once.
     """
     if ranges := [name for name in projections if "{" in name or name != name.strip()]:
         raise ValueError(f"{ranges[0]!r} is not a plain name; list each projection by itself")
-    config = config or SubscriptionConfig(continue_on_error=False)
+    config = dataclasses.replace(config or SubscriptionConfig(), continue_on_error=skip_failed)
     if config.start_from != "checkpoint":
         raise ValueError("config.start_from would apply at each handover; leave it at 'checkpoint'")
     await store.current_position()  # the SQLite store creates its tables at the first use

@@ -7,6 +7,7 @@ import uuid
 
 import pytest
 from conftest import PACKAGE, soon, timeout_of, within
+from eventsource.application.subscriptions import SubscriptionConfig
 from eventsource.domain import StreamId
 from eventsource.ports import ExpectedVersion
 from eventsource.testing.conformance_ports import LeaderElectorConformance
@@ -165,6 +166,7 @@ class Projection:
 
     def start(self):
         options = {"store": self.database.store, "checkpoints": self.engine, "url": self.service.url, "signals": ()}
+        options["config"] = SubscriptionConfig()  # by itself, it would skip an event that fails
         self.task = asyncio.create_task(run_projections({"p": lambda _: self}, instance_id="a", drain=0, **options))
 
 
