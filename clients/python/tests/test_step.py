@@ -1,6 +1,6 @@
 import asyncio
-import datetime
 import contextlib
+import datetime
 import math
 import threading
 
