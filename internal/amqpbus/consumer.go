@@ -3,6 +3,7 @@ package amqpbus
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"sync"
 	"time"
@@ -45,14 +46,18 @@ func (c *consumer) consumeUntilClosed(ctx context.Context) (worked bool, err err
 func (c *consumer) consume(ctx context.Context) (worked bool, err error) {
 	var t topology
 	var own, shared <-chan amqp.Delivery
+	var lacking error // why the shared queue is not consumed
 	ended := make(chan error, 8)
 	conn, err := c.bus.open(ctx, "consume", func(conn *amqp.Connection) error {
 		t, err = c.bus.declare(conn)
 		if err == nil {
 			own, err = subscribe(conn, t.own, prefetch, ended)
 		}
-		if err == nil && t.unavailable[c.bus.shutdownQueue()] == nil {
-			shared, err = subscribe(conn, c.bus.shutdownQueue(), sharedPrefetch, ended)
+		if lacking = t.unavailable[c.bus.shutdownQueue()]; err == nil && lacking == nil {
+			shared, err = subscribeInTime(conn, c.bus.shutdownQueue(), ended)
+			if errors.Is(err, errNoResponse) {
+				lacking, err = err, nil
+			}
 		}
 		return err
 	})
@@ -60,7 +65,7 @@ func (c *consumer) consume(ctx context.Context) (worked bool, err error) {
 		return false, err
 	}
 	defer func() { _ = conn.CloseDeadline(time.Now().Add(closeTimeout)) }()
-	if err = cmp.Or(t.unavailable[c.bus.shutdownQueue()], t.unavailable[c.bus.deadLetterQueue()]); err != nil {
+	if err = cmp.Or(lacking, t.unavailable[c.bus.deadLetterQueue()]); err != nil {
 		err = fmt.Errorf("%w; heartbeats are still received", err)
 	}
 	c.bus.setConsumeErr(err)
@@ -82,6 +87,25 @@ func (c *consumer) consume(ctx context.Context) (worked bool, err error) {
 	cancel(err)
 	readers.Wait()
 	return true, err
+}
+
+// subscribeInTime consumes the shared queue, or gives up with errNoResponse. A quorum queue without a leader accepts
+// its declaration, and then leaves a consumer waiting. A late answer goes to ended, so that the bus starts again.
+func subscribeInTime(conn *amqp.Connection, queue string, ended chan<- error) (<-chan amqp.Delivery, error) {
+	var deliveries <-chan amqp.Delivery
+	answer := make(chan error, 1)
+	go func() {
+		var err error
+		deliveries, err = subscribe(conn, queue, sharedPrefetch, ended)
+		answer <- err
+	}()
+	select {
+	case err := <-answer:
+		return deliveries, err
+	case <-time.After(declareTimeout):
+		go func() { ended <- cmp.Or(<-answer, availableAgain(queue)) }()
+		return nil, fmt.Errorf("consume queue %q: %w", queue, errNoResponse)
+	}
 }
 
 // subscribe consumes a queue on its own channel. It sends an error to ended when the consumer is cancelled or the

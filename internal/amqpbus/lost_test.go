@@ -44,6 +44,7 @@ func TestRun_AKilledBrokerLosesNoAnnouncement(t *testing.T) {
 	for n := range announced {
 		w.publishConfirmed(name, model.TopicShutdown, leaving(workerName(n)))
 	}
+	time.Sleep(2 * time.Second) // RabbitMQ writes a new quorum queue's name to disk within about half a second
 	restart := kill(t, broker)
 	if reason := isDown(t, holder); reason == "" || holder.Health().Ready {
 		t.Errorf("the reason is %q, health %+v", reason, holder.Health())
@@ -62,6 +63,22 @@ func TestRun_AKilledBrokerLosesNoAnnouncement(t *testing.T) {
 		seen[await(t, "the shutdowns that were confirmed", receiver.shutdowns).InstanceID] = true
 	}
 	ready(t, receiver)
+}
+
+// A quorum queue never gets a leader again if its only node is killed just after the queue was created.
+func TestRun_AQueueWithoutALeaderStopsNoHeartbeat(t *testing.T) {
+	broker := engine.SharedRabbitMQ(t)
+	url, name := broker.URL(1), unique(t)
+	first := up(t, url, name, "replica-a", nil)
+	restart := kill(t, broker)
+	first.stop()
+	restart()
+
+	receiver := runs(t, url, name, "replica-b", nil)
+	await(t, "BusUp", receiver.up)
+	w := newWorker(t, url)
+	w.publish(name, model.TopicHeartbeat, beat("worker"))
+	await(t, "the heartbeat", receiver.heartbeats)
 }
 
 func workerName(n int) string { return "worker-" + string(rune('a'+n)) }

@@ -25,6 +25,10 @@ const declareTimeout = 2 * time.Second
 
 var errNoResponse = errors.New("RabbitMQ does not answer; the queue's node may be down")
 
+func availableAgain(queue string) error {
+	return fmt.Errorf("reconnecting, because queue %q is available again", queue)
+}
+
 func (b *Bus) shutdownQueue() string { return "coordsvc." + b.options.Cluster + ".shutdown" }
 
 func (b *Bus) deadLetterQueue() string { return deadLetterQueue(b.options.Cluster) }
@@ -150,7 +154,7 @@ func (b *Bus) bindAgain(conn *amqp.Connection, t topology) error {
 	stillAway := b.declareQueues(conn, maps.Keys(t.unavailable))
 	for name := range t.unavailable {
 		if stillAway[name] == nil {
-			return fmt.Errorf("reconnecting, because queue %q is available again", name)
+			return availableAgain(name)
 		}
 	}
 	return onChannel(conn, func(ch *amqp.Channel) error {
