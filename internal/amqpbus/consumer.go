@@ -53,7 +53,8 @@ func (c *consumer) consume(ctx context.Context) (worked bool, err error) {
 		if err == nil {
 			own, err = subscribe(conn, t.own, prefetch, ended)
 		}
-		if lacking = t.unavailable[c.bus.shutdownQueue()]; err == nil && lacking == nil {
+		lacking = t.unavailable[c.bus.shutdownQueue()]
+		if err == nil && lacking == nil {
 			shared, err = subscribeInTime(conn, c.bus.shutdownQueue(), ended)
 			if errors.Is(err, errNoResponse) {
 				lacking, err = err, nil
