@@ -2583,6 +2583,47 @@ paths:
         '429': {$ref: '#/components/responses/Limited'}
         '500': {$ref: '#/components/responses/Internal'}
         '503': {$ref: '#/components/responses/Unavailable'}
+    delete:
+      tags: [assignments]
+      operationId: withdrawAssignment
+      x-coordsvc-scopes: [operator]
+      x-coordsvc-binding: {covers: instance, record: assignment}
+      x-coordsvc-repeatable: true
+      x-coordsvc-audit: assignment.withdraw
+      summary: Withdraw an assignment
+      description: |
+        The assignment expires at once, and the service stops returning it. That does not stop a target that has already
+        claimed or started the work. A repeat returns the same response. If the target has acknowledged or covered the
+        assignment, the request gets 409 `ended`.
+      responses:
+        '200':
+          description: The assignment, expired.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Assignment'}
+              examples:
+                withdrawn:
+                  value:
+                    id: asg_01J3T0ZK4P
+                    group: orders
+                    target_instance_id: worker-2
+                    subscriptions: [order-projection]
+                    source_instance_id: worker-3
+                    assigned_at: '2026-07-27T12:00:00Z'
+                    priority: 7
+                    state: expired
+                    expires_at: '2026-07-27T12:05:00Z'
+                    delivered_at: '2026-07-27T12:00:03Z'
+                    acknowledged_at: null
+                    ended_at: '2026-07-27T12:00:05Z'
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        '429': {$ref: '#/components/responses/Limited'}
+        '500': {$ref: '#/components/responses/Internal'}
+        '503': {$ref: '#/components/responses/Unavailable'}
   /v1/assignments/{id}/ack:
     parameters:
       - {$ref: '#/components/parameters/IDPath'}
@@ -6156,8 +6197,8 @@ components:
       type: string
       description: |
         A `pending` assignment is not yet `delivered` in a heartbeat's response. The target ends it as `acknowledged`, or
-        as `covered` by reporting all its subscriptions. It is `expired` after its time, or if a plan made it and the
-        target left.
+        as `covered` by reporting all its subscriptions. It is `expired` after its time, if it was withdrawn, or if a
+        plan made it and the target left. A subscription leaves the assignment when its orphan is dismissed or removed.
       enum: [pending, delivered, acknowledged, expired, covered]
     Assignment:
       type: object

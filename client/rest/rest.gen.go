@@ -496,8 +496,8 @@ type Assignment struct {
 	SourceInstanceID *string `json:"source_instance_id"`
 
 	// State A `pending` assignment is not yet `delivered` in a heartbeat's response. The target ends it as `acknowledged`, or
-	// as `covered` by reporting all its subscriptions. It is `expired` after its time, or if a plan made it and the
-	// target left.
+	// as `covered` by reporting all its subscriptions. It is `expired` after its time, if it was withdrawn, or if a
+	// plan made it and the target left. A subscription leaves the assignment when its orphan is dismissed or removed.
 	State            AssignmentState `json:"state"`
 	Subscriptions    []string        `json:"subscriptions"`
 	TargetInstanceID string          `json:"target_instance_id"`
@@ -537,8 +537,8 @@ type AssignmentRequest struct {
 }
 
 // AssignmentState A `pending` assignment is not yet `delivered` in a heartbeat's response. The target ends it as `acknowledged`, or
-// as `covered` by reporting all its subscriptions. It is `expired` after its time, or if a plan made it and the
-// target left.
+// as `covered` by reporting all its subscriptions. It is `expired` after its time, if it was withdrawn, or if a
+// plan made it and the target left. A subscription leaves the assignment when its orphan is dismissed or removed.
 type AssignmentState string
 
 // AuditChange defines model for AuditChange.
@@ -4025,6 +4025,15 @@ type ClientInterface interface {
 	// Corresponds with POST /v1/assignments (the `CreateAssignment` operationId).
 	CreateAssignment(ctx context.Context, body CreateAssignmentJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
+	// WithdrawAssignment Withdraw an assignment
+	//
+	// The assignment expires at once, and the service stops returning it. That does not stop a target that has already
+	// claimed or started the work. A repeat returns the same response. If the target has acknowledged or covered the
+	// assignment, the request gets 409 `ended`.
+	//
+	// Corresponds with DELETE /v1/assignments/{id} (the `WithdrawAssignment` operationId).
+	WithdrawAssignment(ctx context.Context, id IDPath, reqEditors ...RequestEditorFn) (*http.Response, error)
+
 	// GetAssignment Get one assignment
 	//
 	// Corresponds with GET /v1/assignments/{id} (the `GetAssignment` operationId).
@@ -5374,6 +5383,25 @@ func (c *Client) CreateAssignmentWithBody(ctx context.Context, contentType strin
 // Corresponds with POST /v1/assignments (the `CreateAssignment` operationId).
 func (c *Client) CreateAssignment(ctx context.Context, body CreateAssignmentJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewCreateAssignmentRequest(c.Server, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// WithdrawAssignment Withdraw an assignment
+//
+// The assignment expires at once, and the service stops returning it. That does not stop a target that has already
+// claimed or started the work. A repeat returns the same response. If the target has acknowledged or covered the
+// assignment, the request gets 409 `ended`.
+//
+// Corresponds with DELETE /v1/assignments/{id} (the `WithdrawAssignment` operationId).
+func (c *Client) WithdrawAssignment(ctx context.Context, id IDPath, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewWithdrawAssignmentRequest(c.Server, id)
 	if err != nil {
 		return nil, err
 	}
@@ -8115,6 +8143,40 @@ func NewCreateAssignmentRequestWithBody(server string, contentType string, body 
 	}
 
 	req.Header.Add("Content-Type", contentType)
+
+	return req, nil
+}
+
+// NewWithdrawAssignmentRequest constructs an http.Request for the WithdrawAssignment method
+func NewWithdrawAssignmentRequest(server string, id IDPath) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "id", id, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/assignments/%s", pathParam0)
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodDelete, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
 
 	return req, nil
 }
@@ -13344,6 +13406,17 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with POST /v1/assignments (the `CreateAssignment` operationId).
 	CreateAssignmentWithResponse(ctx context.Context, body CreateAssignmentJSONRequestBody, reqEditors ...RequestEditorFn) (*CreateAssignmentResponse, error)
 
+	// WithdrawAssignmentWithResponse Withdraw an assignment
+	//
+	// The assignment expires at once, and the service stops returning it. That does not stop a target that has already
+	// claimed or started the work. A repeat returns the same response. If the target has acknowledged or covered the
+	// assignment, the request gets 409 `ended`.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with DELETE /v1/assignments/{id} (the `WithdrawAssignment` operationId).
+	WithdrawAssignmentWithResponse(ctx context.Context, id IDPath, reqEditors ...RequestEditorFn) (*WithdrawAssignmentResponse, error)
+
 	// GetAssignmentWithResponse Get one assignment
 	//
 	// Returns a wrapper object for the known response body format(s).
@@ -15157,6 +15230,131 @@ func (r CreateAssignmentResponse) StatusCode() int {
 
 // ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
 func (r CreateAssignmentResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+// WithdrawAssignmentResponse401Headers the declared response headers of an HTTP 401 response for WithdrawAssignment
+type WithdrawAssignmentResponse401Headers struct {
+	WWWAuthenticate *string
+}
+
+// WithdrawAssignmentResponse409Headers the declared response headers of an HTTP 409 response for WithdrawAssignment
+type WithdrawAssignmentResponse409Headers struct {
+	RetryAfter *int
+}
+
+// WithdrawAssignmentResponse429Headers the declared response headers of an HTTP 429 response for WithdrawAssignment
+type WithdrawAssignmentResponse429Headers struct {
+	RetryAfter *int
+}
+
+// WithdrawAssignmentResponse503Headers the declared response headers of an HTTP 503 response for WithdrawAssignment
+type WithdrawAssignmentResponse503Headers struct {
+	RetryAfter *int
+}
+
+type WithdrawAssignmentResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *Assignment
+	// ApplicationProblemJSON400 the response for an HTTP 400 `application/problem+json` response
+	ApplicationProblemJSON400 *BadRequest
+	// ApplicationProblemJSON401 the response for an HTTP 401 `application/problem+json` response
+	ApplicationProblemJSON401 *Unauthorized
+	// ApplicationProblemJSON403 the response for an HTTP 403 `application/problem+json` response
+	ApplicationProblemJSON403 *Forbidden
+	// ApplicationProblemJSON404 the response for an HTTP 404 `application/problem+json` response
+	ApplicationProblemJSON404 *NotFound
+	// ApplicationProblemJSON409 the response for an HTTP 409 `application/problem+json` response
+	ApplicationProblemJSON409 *Conflict
+	// ApplicationProblemJSON429 the response for an HTTP 429 `application/problem+json` response
+	ApplicationProblemJSON429 *Limited
+	// ApplicationProblemJSON500 the response for an HTTP 500 `application/problem+json` response
+	ApplicationProblemJSON500 *Internal
+	// ApplicationProblemJSON503 the response for an HTTP 503 `application/problem+json` response
+	ApplicationProblemJSON503 *Unavailable
+	// Headers401 the parsed response headers for an HTTP 401 response
+	Headers401 *WithdrawAssignmentResponse401Headers
+	// Headers409 the parsed response headers for an HTTP 409 response
+	Headers409 *WithdrawAssignmentResponse409Headers
+	// Headers429 the parsed response headers for an HTTP 429 response
+	Headers429 *WithdrawAssignmentResponse429Headers
+	// Headers503 the parsed response headers for an HTTP 503 response
+	Headers503 *WithdrawAssignmentResponse503Headers
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r WithdrawAssignmentResponse) GetJSON200() *Assignment {
+	return r.JSON200
+}
+
+// GetApplicationProblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
+func (r WithdrawAssignmentResponse) GetApplicationProblemJSON400() *BadRequest {
+	return r.ApplicationProblemJSON400
+}
+
+// GetApplicationProblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
+func (r WithdrawAssignmentResponse) GetApplicationProblemJSON401() *Unauthorized {
+	return r.ApplicationProblemJSON401
+}
+
+// GetApplicationProblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
+func (r WithdrawAssignmentResponse) GetApplicationProblemJSON403() *Forbidden {
+	return r.ApplicationProblemJSON403
+}
+
+// GetApplicationProblemJSON404 returns the response for an HTTP 404 `application/problem+json` response
+func (r WithdrawAssignmentResponse) GetApplicationProblemJSON404() *NotFound {
+	return r.ApplicationProblemJSON404
+}
+
+// GetApplicationProblemJSON409 returns the response for an HTTP 409 `application/problem+json` response
+func (r WithdrawAssignmentResponse) GetApplicationProblemJSON409() *Conflict {
+	return r.ApplicationProblemJSON409
+}
+
+// GetApplicationProblemJSON429 returns the response for an HTTP 429 `application/problem+json` response
+func (r WithdrawAssignmentResponse) GetApplicationProblemJSON429() *Limited {
+	return r.ApplicationProblemJSON429
+}
+
+// GetApplicationProblemJSON500 returns the response for an HTTP 500 `application/problem+json` response
+func (r WithdrawAssignmentResponse) GetApplicationProblemJSON500() *Internal {
+	return r.ApplicationProblemJSON500
+}
+
+// GetApplicationProblemJSON503 returns the response for an HTTP 503 `application/problem+json` response
+func (r WithdrawAssignmentResponse) GetApplicationProblemJSON503() *Unavailable {
+	return r.ApplicationProblemJSON503
+}
+
+// GetBody returns the raw response body bytes
+func (r WithdrawAssignmentResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r WithdrawAssignmentResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r WithdrawAssignmentResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r WithdrawAssignmentResponse) ContentType() string {
 	if r.HTTPResponse != nil {
 		return r.HTTPResponse.Header.Get("Content-Type")
 	}
@@ -26243,6 +26441,23 @@ func (c *ClientWithResponses) CreateAssignmentWithResponse(ctx context.Context, 
 	return ParseCreateAssignmentResponse(rsp)
 }
 
+// WithdrawAssignmentWithResponse Withdraw an assignment
+//
+// The assignment expires at once, and the service stops returning it. That does not stop a target that has already
+// claimed or started the work. A repeat returns the same response. If the target has acknowledged or covered the
+// assignment, the request gets 409 `ended`.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with DELETE /v1/assignments/{id} (the `WithdrawAssignment` operationId).
+func (c *ClientWithResponses) WithdrawAssignmentWithResponse(ctx context.Context, id IDPath, reqEditors ...RequestEditorFn) (*WithdrawAssignmentResponse, error) {
+	rsp, err := c.WithdrawAssignment(ctx, id, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseWithdrawAssignmentResponse(rsp)
+}
+
 // GetAssignmentWithResponse Get one assignment
 //
 // Returns a wrapper object for the known response body format(s).
@@ -28771,6 +28986,131 @@ func ParseCreateAssignmentResponse(rsp *http.Response) (*CreateAssignmentRespons
 		response.Headers429 = &headers
 	case rsp.StatusCode == 503:
 		var headers CreateAssignmentResponse503Headers
+		if values := rsp.Header.Values("Retry-After"); len(values) > 0 {
+			var value int
+			if err := runtime.BindStyledParameterWithOptions("simple", "Retry-After", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RetryAfter = &value
+		}
+		response.Headers503 = &headers
+	}
+
+	return response, nil
+}
+
+// ParseWithdrawAssignmentResponse parses an HTTP response from a WithdrawAssignmentWithResponse call
+func ParseWithdrawAssignmentResponse(rsp *http.Response) (*WithdrawAssignmentResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &WithdrawAssignmentResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest Assignment
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
+		var dest BadRequest
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON400 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
+		var dest Unauthorized
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON401 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
+		var dest Forbidden
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON403 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 404:
+		var dest NotFound
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON404 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 409:
+		var dest Conflict
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON409 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 429:
+		var dest Limited
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON429 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 500:
+		var dest Internal
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON500 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 503:
+		var dest Unavailable
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON503 = &dest
+
+	}
+
+	switch {
+	case rsp.StatusCode == 401:
+		var headers WithdrawAssignmentResponse401Headers
+		if values := rsp.Header.Values("WWW-Authenticate"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "WWW-Authenticate", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.WWWAuthenticate = &value
+		}
+		response.Headers401 = &headers
+	case rsp.StatusCode == 409:
+		var headers WithdrawAssignmentResponse409Headers
+		if values := rsp.Header.Values("Retry-After"); len(values) > 0 {
+			var value int
+			if err := runtime.BindStyledParameterWithOptions("simple", "Retry-After", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RetryAfter = &value
+		}
+		response.Headers409 = &headers
+	case rsp.StatusCode == 429:
+		var headers WithdrawAssignmentResponse429Headers
+		if values := rsp.Header.Values("Retry-After"); len(values) > 0 {
+			var value int
+			if err := runtime.BindStyledParameterWithOptions("simple", "Retry-After", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RetryAfter = &value
+		}
+		response.Headers429 = &headers
+	case rsp.StatusCode == 503:
+		var headers WithdrawAssignmentResponse503Headers
 		if values := rsp.Header.Values("Retry-After"); len(values) > 0 {
 			var value int
 			if err := runtime.BindStyledParameterWithOptions("simple", "Retry-After", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: ""}); err != nil {

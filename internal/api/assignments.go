@@ -67,6 +67,13 @@ func (h *handlers) AcknowledgeAssignment(
 	return apigen.AcknowledgeAssignment200JSONResponse(assignment(a)), err
 }
 
+func (h *handlers) WithdrawAssignment(
+	ctx context.Context, r apigen.WithdrawAssignmentRequestObject,
+) (apigen.WithdrawAssignmentResponseObject, error) {
+	a, err := h.service.WithdrawAssignment(ctx, r.ID)
+	return apigen.WithdrawAssignment200JSONResponse(assignment(a)), err
+}
+
 func assignment(a state.Assignment) apigen.Assignment {
 	out := apigen.Assignment{
 		ID:               a.ID,

@@ -34,15 +34,26 @@ func (c *Coordinator) Assign(ctx context.Context, a model.Assignment) (state.Ass
 // AcknowledgeAssignment ends an assignment because its target has accepted it. Repeating the call returns the same
 // result.
 func (c *Coordinator) AcknowledgeAssignment(ctx context.Context, id string) (state.Assignment, error) {
+	return c.endAssignment(ctx, id, takeover.Acknowledge)
+}
+
+// WithdrawAssignment ends an assignment at an operator's request. Repeating the call returns the same result.
+func (c *Coordinator) WithdrawAssignment(ctx context.Context, id string) (state.Assignment, error) {
+	return c.endAssignment(ctx, id, takeover.Withdraw)
+}
+
+func (c *Coordinator) endAssignment(
+	ctx context.Context, id string, end func(*state.Draft, string) (*state.Assignment, error),
+) (state.Assignment, error) {
 	lane := operatorLane
 	if r := c.View().Assignments.Get(id); r != nil {
 		lane = r.Group
 	}
 	return commit(ctx, c, lane, func(d *state.Draft) (state.Assignment, error) {
-		taken, refused := takeover.Acknowledge(d, id)
+		ended, refused := end(d, id)
 		if refused != nil {
 			return state.Assignment{}, refused
 		}
-		return *taken, nil
+		return *ended, nil
 	})
 }

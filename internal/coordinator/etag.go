@@ -27,6 +27,7 @@ func etag(r *HeartbeatReply) string {
 	}
 	for i := range r.Assignments {
 		h.text(r.Assignments[i].ID)
+		h.number(uint64(len(r.Assignments[i].Subscriptions))) // a dismissal shortens the list
 	}
 	for i := range r.Directives {
 		h.text(string(r.Directives[i].Type))

@@ -35,6 +35,7 @@ type Source interface {
 	MoveTargets(k model.SubscriptionKey, most int) []string
 	Orphans(q OrphanQuery) (model.List[Orphan], error)
 	PeerOrphans(key model.PeerKey, limit int) model.List[Orphan]
+	AssignmentByID(id string) (state.Assignment, error)
 	ClaimByID(id string) (Claim, error)
 	Claims(q ClaimQuery) (model.List[Claim], error)
 	Assignments(q AssignmentQuery) (model.List[state.Assignment], error)
@@ -165,6 +166,11 @@ func (t teamSource) Audit(q AuditQuery) (model.List[state.AuditRecord], error) {
 func (t teamSource) Orphan(id string) (Orphan, error) {
 	o, err := t.all.Orphan(id)
 	return hideForeign(t, o.Group, o, err)
+}
+
+func (t teamSource) AssignmentByID(id string) (state.Assignment, error) {
+	a, err := t.all.AssignmentByID(id)
+	return hideForeign(t, a.Group, a, err)
 }
 
 func (t teamSource) ClaimByID(id string) (Claim, error) {

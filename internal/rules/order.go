@@ -43,6 +43,7 @@ func (r *Rules) Reconcile(d *state.Draft) {
 		r.reconcilePeers,
 		r.Peers().ReconcileOrphans,
 		takeover.ReconcileClaims,
+		takeover.WithdrawUnwanted,
 		r.Takeover().ExpireClaims,
 		r.Placement().Place,
 		placement.ForgetRuns,

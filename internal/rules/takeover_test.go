@@ -1,6 +1,7 @@
 package rules
 
 import (
+	"cmp"
 	"testing"
 	"time"
 
@@ -204,6 +205,48 @@ func TestAssign_EndsWhenAcceptedOrExpired(t *testing.T) {
 	assert.Equal(t, model.AssignmentExpired, w.draft.Assignments.Get(third).State)
 	require.ErrorIs(t, acknowledge(third), model.ErrEnded)
 	require.ErrorIs(t, acknowledge("unknown"), model.ErrNotFound)
+}
+
+func TestWithdrawUnwanted_NoWorkerIsAskedForWorkThatAPersonHasEnded(t *testing.T) {
+	t.Parallel()
+	gone := state.Name(model.DefaultGroup, "gone")
+	dismiss := func(subs ...string) func(*state.Draft, string) error {
+		return func(d *state.Draft, _ string) (err error) {
+			for _, sub := range subs {
+				err = cmp.Or(err, peers.DismissOrphan(d, gone, d.Peers.Get(gone).Episode.Find(sub).ID, ""))
+			}
+			return err
+		}
+	}
+	for name, c := range map[string]struct {
+		act   func(d *state.Draft, id string) error
+		asked []string
+	}{
+		"one is dismissed":   {dismiss("s"), []string{"t"}},
+		"both are dismissed": {dismiss("s", "t"), nil},
+		"their worker is forgotten": {
+			func(d *state.Draft, _ string) error { peers.Remove(d, gone, "removed"); return nil }, nil,
+		},
+		"it is withdrawn": {func(d *state.Draft, id string) error { _, err := takeover.Withdraw(d, id); return err }, nil},
+	} {
+		w := newWorld(t, start, timeout)
+		w.beats(0, "a", 1)
+		w.beats(0, "gone", 1, "s", "t")
+		w.leaves(0, "gone", time.Hour)
+		var made *state.Assignment
+		require.NoError(t, w.entry(func(d *state.Draft) (err error) {
+			made, err = w.rules.Takeover().Assign(d, &model.Assignment{
+				Group: model.DefaultGroup, TargetInstanceID: "a", Subscriptions: []string{"s", "t"},
+			})
+			return err
+		}))
+		require.NoError(t, w.entry(func(d *state.Draft) error { return c.act(d, made.ID) }), name)
+		var asked []string
+		for id := range w.draft.Assignments.For(model.DefaultGroup, "a") {
+			asked = append(asked, w.draft.Assignments.Get(id).Subscriptions...)
+		}
+		assert.Equal(t, c.asked, asked, name)
+	}
 }
 
 func TestRequestDirective_EndsWhenFollowedWithdrawnOrExpired(t *testing.T) {

@@ -20,6 +20,8 @@ type dirty struct {
 	dirtyAlarms tree.Set
 	// dirtyClaims names the claims that the rules must check again, because a related record has changed.
 	dirtyClaims tree.Set
+	// dirtyAssigned names the assigned subscriptions whose orphans have been dismissed or removed.
+	dirtyAssigned tree.Set
 	// restoredPeers names the peers whose records may be from a backup.
 	restoredPeers tree.Set
 	// dirtyWatched names the groups whose watched rollout may have changed, and runChanges has what happened in each.
@@ -94,6 +96,16 @@ func (d *Draft) DirtyAlarms() iter.Seq[string] { return popAll(&d.dirtyAlarms) }
 
 // DirtyClaims pops and yields the names of the claims that the rules must evaluate again.
 func (d *Draft) DirtyClaims() iter.Seq[string] { return popAll(&d.dirtyClaims) }
+
+// EnqueueAssigned queues a subscription that is no longer wanted, if an assignment names it.
+func (d *Draft) EnqueueAssigned(group, subscription string) {
+	if d.Assignments.Span(d.Assignments.bySubscription, group, subscription).Count() > 0 {
+		d.dirtyAssigned.Insert(Name(group, subscription))
+	}
+}
+
+// DirtyAssigned pops and yields the names of the subscriptions that the rules must withdraw from their assignments.
+func (d *Draft) DirtyAssigned() iter.Seq[string] { return popAll(&d.dirtyAssigned) }
 
 // DirtyOrphans pops and yields the peers whose orphans must be evaluated again. Each peer comes with a filter for the
 // affected subscriptions.

@@ -91,6 +91,7 @@ func actions() map[string]actionKind {
 		"uncordon":         {"peer.uncordon", (*form).askUncordon},
 		"dismiss":          {"orphan.dismiss", (*form).askDismiss},
 		"assign":           {"assignment.create", (*form).askAssign},
+		"unassign":         {"assignment.withdraw", (*form).askUnassign},
 		"release":          {"claim.release", (*form).askRelease},
 		"plan":             {"plan.create", (*form).askPlan},
 		"apply-plan":       {"plan.apply", (*form).askApply},

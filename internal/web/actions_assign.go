@@ -150,3 +150,29 @@ func (p *screen) assign(ctx context.Context, o *query.Orphan, target string, sub
 	})
 	return successOutcome(fmt.Sprintf("%s is asked to take %s", shortName(target), work)), err
 }
+
+func (p *screen) unassignAction(a *state.Assignment) []views.Link {
+	if a == nil || !a.Open() {
+		return nil
+	}
+	return p.actionLink("Withdraw", "unassign", paramAssignment, a.ID)
+}
+
+// askUnassign builds the confirmation for withdrawing an assignment.
+func (f *form) askUnassign() (*confirmation, error) {
+	a, err := f.Reader.AssignmentByID(f.values.Get(paramAssignment))
+	q := newConfirmation("Withdraw", textf("Withdraw the assignment to {}?", a.Target), a.ID)
+	q.Group = a.Group
+	q.Facts = []views.Fact{fact("Subscriptions", joinFirst(a.Subscriptions, namesShown))}
+	q.Effects = nodes(textf("{} is no longer asked to take this work. Its orphans stay open.", a.Target))
+	q.Warnings = nodes(when(a.State == model.AssignmentDelivered,
+		textf("{} has received the request. This does not stop work that it has claimed or started.", a.Target)))
+	if !a.Open() {
+		q.noChangeMessage = withShortName("The assignment to %s has ended already", a.Target)
+	}
+	q.do = func(ctx context.Context) (outcome, error) {
+		_, err := f.Service.WithdrawAssignment(ctx, a.ID)
+		return successOutcome(withShortName("The assignment to %s is withdrawn", a.Target)), err
+	}
+	return q, nameNotFound(err, "assignment")
+}

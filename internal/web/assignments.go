@@ -83,7 +83,8 @@ func (p *screen) assignmentRow(a *state.Assignment) views.Row {
 			),
 		),
 		all(p.ago(a.AssignedAt),
-			subline(cmp.Or(textf("ended {}", p.ago(a.EndedAt)), textf("valid {}", p.countdown(a.ExpiresAt, false))))))
+			subline(cmp.Or(textf("ended {}", p.ago(a.EndedAt)), textf("valid {}", p.countdown(a.ExpiresAt, false)))),
+			rowActions(p.unassignAction(a), a.Target)))
 }
 
 func (p *screen) claimRow(c *query.Claim) views.Row {

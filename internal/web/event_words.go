@@ -61,7 +61,7 @@ var wordings = map[model.EventType]wording{ //nolint:gochecknoglobals // constan
 	model.EventAssignmentCreated:      {toneChanging, "{worker} was asked to take {work}."},
 	model.EventAssignmentDelivered:    {toneChanging, "{worker} received the request to take {work}."},
 	model.EventAssignmentAcknowledged: {toneChanging, "{worker} acknowledged the request to take {work}."},
-	model.EventAssignmentExpired:      {toneNeutral, "{worker} did not answer the request to take {work}."},
+	model.EventAssignmentExpired:      {toneNeutral, "{worker} is no longer asked to take {work}."},
 
 	model.EventGroupMassStaleness:      {toneAttention, "{stale} workers timed out together."},
 	model.EventGroupMassStalenessEnded: {toneNeutral, "The delay for {stale} workers ended."},

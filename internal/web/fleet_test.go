@@ -237,6 +237,22 @@ func TestAskReleaseEndsAClaimWhoseHolderDoesNotStart(t *testing.T) {
 	})
 }
 
+func TestAGroupsFirstOrphanCanBeAssignedAndTheAssignmentWithdrawn(t *testing.T) {
+	withFleet(t, func(t *testing.T, f *fleet) {
+		f.crash("z")
+		f.beat("a")
+		f.shows("/orphans", "Assign work-z")
+		made, err := f.Assign(t.Context(), model.Assignment{TargetInstanceID: "a", Subscriptions: []string{"work-z"}})
+		require.NoError(t, err)
+		f.shows("/orphans", "Withdraw work-z")
+		f.shows("/assignments", "Withdraw a")
+		withdraw := "/actions/unassign?assignment=" + made.ID
+		assert.Equal(t, "The assignment to a is withdrawn", resultOf(t, f.site, do(t, f.site, withdraw)))
+		f.shows("/orphans", "unclaimed")
+		f.shows(withdraw, "has ended already")
+	})
+}
+
 func TestAskDrainWarnsOfAGroupWithoutSurvivors(t *testing.T) {
 	withFleet(t, func(t *testing.T, f *fleet) {
 		f.beat("a", "s")

@@ -133,7 +133,7 @@ func (p *screen) orphanRow(o *query.Orphan) views.Row {
 }
 
 func (p *screen) orphanActions(o *query.Orphan) node {
-	remedies := pick(p.hadClaims(o.Group), p.actionLink("Assign", "assign", paramOrphan, o.ID), nil)
+	remedies := slices.Concat(p.unassignAction(o.Assignment), p.actionLink("Assign", "assign", paramOrphan, o.ID))
 	if x := p.placementOf(o); x != nil {
 		remedies = p.remediesOf(x)
 	}

@@ -26,6 +26,7 @@ type Commands interface {
 	DismissOrphan(ctx context.Context, id, reason string) (query.Orphan, error)
 	ReleaseClaim(ctx context.Context, id string) (query.Claim, error)
 	Assign(ctx context.Context, a model.Assignment) (state.Assignment, error)
+	WithdrawAssignment(ctx context.Context, id string) (state.Assignment, error)
 	MakePlan(ctx context.Context, r coordinator.PlanRequest) (state.Plan, error)
 	ApplyPlan(ctx context.Context, id string) (state.Plan, error)
 	Handoff(ctx context.Context) (bool, error)

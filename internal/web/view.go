@@ -18,6 +18,7 @@ const (
 	paramStatus, paramFlag, paramSort, paramBy    = "status", "flag", "sort", "by"
 	paramLabel, paramType, paramInstance          = "label", "type", "instance"
 	paramState, paramClaim, paramCause, paramWork = "state", "claim", "cause", "work"
+	paramAssignment                               = "assignment"
 	paramOrphans, paramShow, paramFrom, paramTo   = "orphans", "show", "from", "to"
 	paramTime, paramRefresh, paramTheme           = "time", "refresh", "theme"
 )

@@ -496,8 +496,8 @@ type Assignment struct {
 	SourceInstanceID *string `json:"source_instance_id"`
 
 	// State A `pending` assignment is not yet `delivered` in a heartbeat's response. The target ends it as `acknowledged`, or
-	// as `covered` by reporting all its subscriptions. It is `expired` after its time, or if a plan made it and the
-	// target left.
+	// as `covered` by reporting all its subscriptions. It is `expired` after its time, if it was withdrawn, or if a
+	// plan made it and the target left. A subscription leaves the assignment when its orphan is dismissed or removed.
 	State            AssignmentState `json:"state"`
 	Subscriptions    []string        `json:"subscriptions"`
 	TargetInstanceID string          `json:"target_instance_id"`
@@ -537,8 +537,8 @@ type AssignmentRequest struct {
 }
 
 // AssignmentState A `pending` assignment is not yet `delivered` in a heartbeat's response. The target ends it as `acknowledged`, or
-// as `covered` by reporting all its subscriptions. It is `expired` after its time, or if a plan made it and the
-// target left.
+// as `covered` by reporting all its subscriptions. It is `expired` after its time, if it was withdrawn, or if a
+// plan made it and the target left. A subscription leaves the assignment when its orphan is dismissed or removed.
 type AssignmentState string
 
 // AuditChange defines model for AuditChange.
@@ -3936,6 +3936,9 @@ type ServerInterface interface {
 	// CreateAssignment Assign subscriptions to a worker
 	// (POST /v1/assignments)
 	CreateAssignment(ctx echo.Context) error
+	// WithdrawAssignment Withdraw an assignment
+	// (DELETE /v1/assignments/{id})
+	WithdrawAssignment(ctx echo.Context, id IDPath) error
 	// GetAssignment Get one assignment
 	// (GET /v1/assignments/{id})
 	GetAssignment(ctx echo.Context, id IDPath) error
@@ -4340,6 +4343,22 @@ func (w *ServerInterfaceWrapper) CreateAssignment(ctx echo.Context) error {
 
 	// Invoke the callback with all the unmarshaled arguments
 	err = w.Handler.CreateAssignment(ctx)
+	return err
+}
+
+// WithdrawAssignment converts echo context to params.
+func (w *ServerInterfaceWrapper) WithdrawAssignment(ctx echo.Context) error {
+	var err error
+	// ------------- Path parameter "id" -------------
+	var id IDPath
+
+	err = runtime.BindStyledParameterWithOptions("simple", "id", ctx.Param("id"), &id, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationPath, Explode: false, Required: true, Type: "string", Format: "", ValueIsUnescaped: ctx.Request().URL.RawPath == ""})
+	if err != nil {
+		return echo.NewHTTPError(http.StatusBadRequest, fmt.Sprintf("Invalid format for parameter id: %s", err))
+	}
+
+	// Invoke the callback with all the unmarshaled arguments
+	err = w.Handler.WithdrawAssignment(ctx, id)
 	return err
 }
 
@@ -6564,6 +6583,7 @@ func RegisterHandlersWithOptions(router EchoRouter, si ServerInterface, options 
 	router.GET(options.BaseURL+"/readyz", wrapper.GetReadyz, options.OperationMiddlewares["getReadyz"]...)
 	router.GET(options.BaseURL+"/v1/assignments", wrapper.ListAssignments, options.OperationMiddlewares["listAssignments"]...)
 	router.POST(options.BaseURL+"/v1/assignments", wrapper.CreateAssignment, options.OperationMiddlewares["createAssignment"]...)
+	router.DELETE(options.BaseURL+"/v1/assignments/:id", wrapper.WithdrawAssignment, options.OperationMiddlewares["withdrawAssignment"]...)
 	router.GET(options.BaseURL+"/v1/assignments/:id", wrapper.GetAssignment, options.OperationMiddlewares["getAssignment"]...)
 	router.POST(options.BaseURL+"/v1/assignments/:id/ack", wrapper.AcknowledgeAssignment, options.OperationMiddlewares["acknowledgeAssignment"]...)
 	router.GET(options.BaseURL+"/v1/audit", wrapper.ListAudit, options.OperationMiddlewares["listAudit"]...)
@@ -7038,6 +7058,28 @@ func (response CreateAssignment201JSONResponse) VisitCreateAssignmentResponse(w 
 	w.Header().Set("Content-Type", "application/json")
 	w.Header().Set("Location", fmt.Sprint(response.Headers.Location))
 	w.WriteHeader(201)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type WithdrawAssignmentRequestObject struct {
+	ID IDPath `json:"id"`
+}
+
+type WithdrawAssignmentResponseObject interface {
+	VisitWithdrawAssignmentResponse(w http.ResponseWriter) error
+}
+
+type WithdrawAssignment200JSONResponse Assignment
+
+func (response WithdrawAssignment200JSONResponse) VisitWithdrawAssignmentResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/json")
+	w.WriteHeader(200)
 	_, err := buf.WriteTo(w)
 	return err
 }
@@ -9203,6 +9245,9 @@ type StrictServerInterface interface {
 	// CreateAssignment Assign subscriptions to a worker
 	// (POST /v1/assignments)
 	CreateAssignment(ctx context.Context, request CreateAssignmentRequestObject) (CreateAssignmentResponseObject, error)
+	// WithdrawAssignment Withdraw an assignment
+	// (DELETE /v1/assignments/{id})
+	WithdrawAssignment(ctx context.Context, request WithdrawAssignmentRequestObject) (WithdrawAssignmentResponseObject, error)
 	// GetAssignment Get one assignment
 	// (GET /v1/assignments/{id})
 	GetAssignment(ctx context.Context, request GetAssignmentRequestObject) (GetAssignmentResponseObject, error)
@@ -9718,6 +9763,31 @@ func (sh *strictHandler) CreateAssignment(ctx echo.Context) error {
 		return err
 	} else if validResponse, ok := response.(CreateAssignmentResponseObject); ok {
 		return validResponse.VisitCreateAssignmentResponse(ctx.Response())
+	} else if response != nil {
+		return fmt.Errorf("unexpected response type: %T", response)
+	}
+	return nil
+}
+
+// WithdrawAssignment operation middleware
+func (sh *strictHandler) WithdrawAssignment(ctx echo.Context, id IDPath) error {
+	var request WithdrawAssignmentRequestObject
+
+	request.ID = id
+
+	handler := func(ctx echo.Context, request interface{}) (interface{}, error) {
+		return sh.ssi.WithdrawAssignment(ctx.Request().Context(), request.(WithdrawAssignmentRequestObject))
+	}
+	for _, middleware := range sh.middlewares {
+		handler = middleware(handler, "WithdrawAssignment")
+	}
+
+	response, err := handler(ctx, request)
+
+	if err != nil {
+		return err
+	} else if validResponse, ok := response.(WithdrawAssignmentResponseObject); ok {
+		return validResponse.VisitWithdrawAssignmentResponse(ctx.Response())
 	} else if response != nil {
 		return fmt.Errorf("unexpected response type: %T", response)
 	}

@@ -38,6 +38,9 @@ func resolve(
 		o.Resolution = how
 		o.ResolvedAt = d.Now.UTC()
 		subs = append(subs, o.Subscription)
+		if how == model.ResolvedDismissed || how == model.ResolvedRemoved {
+			d.EnqueueAssigned(p.Group, o.Subscription)
+		}
 	}
 	if len(subs) == 0 {
 		return false

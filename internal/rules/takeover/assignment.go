@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/rules/peers"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -36,16 +37,58 @@ func (r Rules) assign(d *state.Draft, id string, a *model.Assignment) *state.Ass
 
 // Acknowledge ends an assignment because its target has accepted it. Repeating the call changes nothing.
 func Acknowledge(d *state.Draft, id string) (*state.Assignment, error) {
+	return endOnRequest(d, id, model.AssignmentAcknowledged, model.EventAssignmentAcknowledged)
+}
+
+// Withdraw lets an assignment expire at once. Repeating the call changes nothing.
+func Withdraw(d *state.Draft, id string) (*state.Assignment, error) {
+	return endOnRequest(d, id, model.AssignmentExpired, model.EventAssignmentExpired)
+}
+
+func endOnRequest(
+	d *state.Draft, id string, how model.AssignmentState, event model.EventType,
+) (*state.Assignment, error) {
 	a := d.Assignments.Get(id)
 	switch {
 	case a == nil:
 		return nil, model.NotFound("assignment", id)
-	case a.State == model.AssignmentAcknowledged:
+	case a.State == how:
 		return a, nil
 	case !a.Open():
 		return nil, model.ErrEnded
 	}
-	return endAssignment(d, a, model.AssignmentAcknowledged, model.EventAssignmentAcknowledged), nil
+	return endAssignment(d, a, how, event), nil
+}
+
+// WithdrawUnwanted takes the subscriptions of dismissed and removed orphans out of the open assignments. An assignment
+// expires with its last subscription.
+func WithdrawUnwanted(d *state.Draft) {
+	for name := range d.DirtyAssigned() {
+		group, sub := state.SplitName(name)
+		if peers.PeerWithOrphan(d, model.SubscriptionKey{Group: group, Subscription: sub}) != nil {
+			continue // another worker has left it behind too
+		}
+		for _, id := range slices.Collect(d.Assignments.Of(group, sub)) {
+			if d.Full() {
+				d.EnqueueAssigned(group, sub) // continue in the next entry
+				return
+			}
+			withdrawFrom(d, d.Assignments.Get(id), sub)
+		}
+	}
+}
+
+func withdrawFrom(d *state.Draft, a *state.Assignment, sub string) {
+	switch {
+	case !a.Open():
+	case len(a.Subscriptions) == 1:
+		endAssignment(d, a, model.AssignmentExpired, model.EventAssignmentExpired)
+	default:
+		rest := *a
+		rest.Subscriptions = slices.DeleteFunc(slices.Clone(a.Subscriptions), func(s string) bool { return s == sub })
+		d.PutAssignment(&rest)
+		d.EnqueuePeer(state.Name(a.Group, a.Target), nil) // the target may serve all that is left
+	}
 }
 
 // MarkDelivered marks assignments as delivered after a heartbeat reply has included them. It returns the ids that did
