@@ -2,6 +2,7 @@ package state
 
 import (
 	"iter"
+	"strings"
 
 	"github.com/coordsvc/coordsvc/internal/state/table"
 )
@@ -30,6 +31,9 @@ type QueueOrder struct {
 	// OrderKey is shared by the events that begin and end one orphan or alarm, so that they are delivered in order. It
 	// is "" for other events.
 	OrderKey string `json:"matter,omitempty"`
+	// SharedKeys has one more order key for each subscription of an orphan event, with a space between them. They put
+	// the events of different workers in order.
+	SharedKeys string `json:"shared_keys,omitempty"`
 }
 
 // SetOrder sets the order of the event that is being emitted. Only Recipients may call it.
@@ -49,7 +53,11 @@ func (r *Unsent) orderIndexKeys(keys *table.Keys) {
 	for i, to := range r.To {
 		if orderKey := r.Orders[i].OrderKey; orderKey != "" {
 			for _, webhook := range to {
-				keys.Add(webhook, orderKey, EventKey(r.Number, i))
+				eventKey := EventKey(r.Number, i)
+				keys.Add(webhook, orderKey, eventKey)
+				for shared := range strings.FieldsSeq(r.Orders[i].SharedKeys) {
+					keys.Add(webhook, shared, eventKey)
+				}
 			}
 		}
 	}
@@ -77,7 +85,7 @@ func (t *UnsentEvents) NewestOfRank(webhook string, rank Rank) string {
 	return eventKey
 }
 
-// OfOrderKey yields the keys of a webhook's queued events about one orphan or alarm, oldest first.
+// OfOrderKey yields the keys of a webhook's queued events with an order key, oldest first.
 func (t *UnsentEvents) OfOrderKey(webhook, orderKey string) iter.Seq[string] {
 	return eventKeys(t.KeysUnder(t.byOrderKey, webhook, orderKey))
 }
@@ -105,6 +113,9 @@ func (r *Delivery) scheduleKeys(keys *table.Keys) {
 func (r *Delivery) orderIndexKeys(keys *table.Keys) {
 	if r.Pending() && r.OrderKey != "" {
 		keys.Add(r.WebhookID, r.OrderKey, r.At)
+		for shared := range strings.FieldsSeq(r.SharedKeys) {
+			keys.Add(r.WebhookID, shared, r.At)
+		}
 	}
 }
 
@@ -129,7 +140,7 @@ func (t *Deliveries) LastOfRank(webhook string, rank Rank) *Delivery {
 	return t.Get(LastPart(key))
 }
 
-// OfOrderKey yields a webhook's pending deliveries about one orphan or alarm, in the order of their events.
+// OfOrderKey yields a webhook's pending deliveries with an order key, in the order of their events.
 func (t *Deliveries) OfOrderKey(webhook, orderKey string) iter.Seq[*Delivery] {
 	return t.selectByPrefix(t.byOrderKey, webhook, orderKey)
 }

@@ -38,6 +38,8 @@ type Webhook struct {
 	// Dropped counts the deliveries for which its queue had no room. DroppedAt is the time of the last.
 	Dropped   int       `json:"dropped,omitempty"`
 	DroppedAt time.Time `json:"dropped_at,omitzero"`
+	// URLNumber counts the changes of URL.
+	URLNumber int `json:"url_number,omitempty"`
 	// PingedAt is when a webhook with the format ping was last called.
 	PingedAt time.Time `json:"pinged_at,omitzero"`
 	// OldSecret is the secret before the last rotation. Until OldSecretUntil, deliveries are signed with both secrets.
@@ -157,6 +159,9 @@ type Delivery struct {
 	FailuresInARow int       `json:"series,omitempty"`
 	AttemptCount   int       `json:"attempt_count,omitempty"`
 	Attempts       []Attempt `json:"attempts,omitempty"`
+	// URLNumber is that of the webhook at the last attempt. RejectedSince is when that URL first rejected the event.
+	URLNumber     int       `json:"url_number,omitempty"`
+	RejectedSince time.Time `json:"rejected_since,omitzero"`
 	// ExtraAt is the time of the last retry that was made ahead of schedule, because another delivery to the endpoint
 	// had succeeded.
 	ExtraAt time.Time `json:"extra_at,omitzero"`
@@ -190,6 +195,8 @@ type Attempt struct {
 	RetryAfter time.Duration `json:"retry_after_ns,omitempty"`
 	// Early is true if the attempt was made before its time, and so does not count against the schedule.
 	Early bool `json:"early,omitempty"`
+	// Rejected is true if the receiver seemed to refuse this one event, and not to be down or busy.
+	Rejected bool `json:"rejected,omitempty"`
 	// TimedOut is true if the receiver may have acted on it, although no response came.
 	TimedOut bool `json:"timed_out,omitempty"`
 }

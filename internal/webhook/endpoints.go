@@ -215,6 +215,7 @@ func (e *Webhooks) Patch(ctx context.Context, id string, req Patch) (Webhook, er
 func patch(s *state.State, w *state.Webhook, req *Patch, now time.Time, f *fieldErrors) {
 	if changesURL(w, req) {
 		w.URL = *req.URL
+		w.URLNumber++
 		w.RefusedSince = time.Time{}
 		w.PausedUntil = time.Time{} // the pause came from the old receiver's Retry-After
 	}

@@ -237,13 +237,14 @@ func (r *rig) deliveries(webhookID string) []state.Delivery {
 }
 
 func orphanEvent(n int) model.Event {
+	subs := []string{fmt.Sprintf("orders.eu <%d>", n)}
 	return model.Event{
 		ID:        fmt.Sprintf("evt_%d", n),
 		Type:      model.EventOrphanDetected,
 		Timestamp: time.Now().UTC(),
 		Data: model.EventData{
 			Group: "orders", InstanceID: fmt.Sprintf("worker-%d", n), Epoch: 1, Cause: model.StatusStale,
-			Subscriptions: []string{"orders.eu <1>"}, Uncovered: []string{"orders.eu <1>"},
+			Subscriptions: subs, Uncovered: subs,
 		},
 	}
 }

@@ -2,7 +2,6 @@ package webhook
 
 import (
 	"iter"
-	"net/http"
 	"slices"
 	"time"
 
@@ -25,8 +24,8 @@ const (
 const (
 	// extraEvery is the minimum time between two extra attempts of one delivery.
 	extraEvery = time.Minute
-	// overtakeAfter is how long a receiver must keep rejecting an event before a later one about the same orphan or
-	// alarm may pass it.
+	// overtakeAfter is how long a receiver must keep rejecting an event before a later one about the same
+	// subscription or alarm may pass it.
 	overtakeAfter = 20 * time.Second
 	// maxPassed limits how many running or blocked deliveries the scheduler skips while it looks for the next one.
 	maxPassed = 4 * MaxConcurrency
@@ -43,6 +42,8 @@ type sendStep struct {
 	holdUntil time.Time
 	// overtaken has the IDs of the earlier deliveries that this one overtakes.
 	overtaken []string
+	// othersWorked is true if the same URL has accepted another event since this one's last attempt.
+	othersWorked bool
 }
 
 // scheduler chooses a webhook's next step at one point in time.
@@ -155,19 +156,40 @@ func (c *scheduler) inOrder(d *state.Delivery, why attemptReason) *sendStep {
 		}
 		return t
 	}
+	var t *sendStep
 	switch again := c.retryBlockerAt(first); {
 	case c.busy[first.ID]:
+	case !first.NextAttemptAt.After(c.now):
+		t = c.inOrder(first, scheduled)
+	case !c.waitFor(again):
+		t = c.inOrder(first, extra)
+	case why == scheduled:
+		return &sendStep{Delivery: d, holdUntil: again}
+	default:
+		return nil
+	}
+	if t == nil && d.Rank < state.RankOrdinary {
+		t = c.firstUnblocked(earlier)
+	}
+	if t == nil && (c.busy[first.ID] || c.skipped[first.OrderKey] > 0) {
 		if c.skipped == nil {
 			c.skipped = map[string]int{}
 		}
 		c.skipped[d.OrderKey]++
-		return nil
-	case !first.NextAttemptAt.After(c.now):
-		return c.inOrder(first, scheduled)
-	case !c.waitFor(again):
-		return c.inOrder(first, extra)
-	case why == scheduled:
-		return &sendStep{Delivery: d, holdUntil: again}
+	}
+	return t
+}
+
+// firstUnblocked returns the step for the first of some deliveries that is due and waits for no other, or nil. With it,
+// the deliveries for which an urgent one waits are sent side by side.
+func (c *scheduler) firstUnblocked(deliveries []*state.Delivery) *sendStep {
+	for _, d := range deliveries {
+		if c.busy[d.ID] || c.isBeingOvertaken(d) || d.NextAttemptAt.After(c.now) {
+			continue
+		}
+		if earlier, _ := notify.Predecessors(c.v, d); len(earlier) == 0 {
+			return &sendStep{Delivery: d}
+		}
 	}
 	return nil
 }
@@ -188,12 +210,15 @@ func (c *scheduler) retryBlockerAt(d *state.Delivery) time.Time {
 	case c.hasMissed(d):
 		return model.Earlier(d.NextAttemptAt, c.extraAllowedAt(d))
 	case c.isRejected(d): // retry to learn whether the receiver still rejects it
-		return model.Earlier(d.NextAttemptAt, model.Later(c.extraAllowedAt(d), d.Attempts[0].At.Add(overtakeAfter)))
+		return model.Earlier(d.NextAttemptAt, model.Later(c.extraAllowedAt(d), d.RejectedSince.Add(overtakeAfter)))
 	}
 	return d.NextAttemptAt
 }
 
 func (c *scheduler) extraAllowedAt(d *state.Delivery) time.Time {
+	if d.URLNumber != c.w.URLNumber {
+		return time.Time{} // a new URL gets what was missed at once
+	}
 	return model.Later(d.ExtraAt.Add(extraEvery), c.retryAfterOf(d))
 }
 
@@ -204,16 +229,9 @@ func (c *scheduler) retryAfterOf(d *state.Delivery) time.Time {
 	return model.Earlier(last.At.Add(last.RetryAfter), model.Later(last.At, c.w.PausedUntil))
 }
 
-// isRejected reports whether the receiver seems to refuse this one event, and not to be down or busy.
+// isRejected reports whether the current URL has rejected the last attempt of d.
 func (c *scheduler) isRejected(d *state.Delivery) bool {
-	switch last := d.LastAttempt(); {
-	case last.Status == 0, isBusy(last.Status), last.RetryAfter > 0:
-		return false
-	case last.Status <= http.StatusInternalServerError:
-		return true
-	}
-	n := len(d.Attempts)
-	return n > 1 && c.workedAt.After(d.Attempts[n-2].At)
+	return d.URLNumber == c.w.URLNumber && d.LastAttempt().Rejected
 }
 
 // blockingDelivery returns the earlier delivery for which d must wait, or nil. d may overtake deliveries that the
@@ -225,7 +243,7 @@ func (c *scheduler) blockingDelivery(d *state.Delivery, earlier []*state.Deliver
 	}
 	for _, one := range earlier {
 		last := one.LastAttempt()
-		if !complete || c.busy[one.ID] || !c.isRejected(one) || last.At.Sub(one.Attempts[0].At) < overtakeAfter {
+		if !complete || c.busy[one.ID] || !c.isRejected(one) || last.At.Sub(one.RejectedSince) < overtakeAfter {
 			return one
 		}
 	}

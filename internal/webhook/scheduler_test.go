@@ -102,7 +102,7 @@ func (p *program) callTimes() []time.Time {
 
 func (p *program) orphan(kind model.EventType, worker string, cause model.Status) string {
 	return deliveryID(p.emit(model.Event{Type: kind, Data: model.EventData{
-		Group: "g", InstanceID: worker, Cause: cause, OrphanIDs: []string{worker},
+		Group: "g", InstanceID: worker, Cause: cause, OrphanIDs: []string{worker}, Subscriptions: []string{worker},
 	}}), p.hook.ID)
 }
 
@@ -155,7 +155,7 @@ func TestGoodAt_AReceiverThatRejectsItsProbesStillGetsTheRest(t *testing.T) {
 
 func TestObstacle_AnEndThatOnlyMetAnOutageIsNotOvertaken(t *testing.T) {
 	t.Parallel()
-	// The last probe decides what is sent first: the old beginning again, or its end if that probe is still fresh.
+	// However fresh the last probe is, neither it nor a single rejection gives an event up.
 	for _, sinceProbe := range []time.Duration{10 * rejectionFreshFor, rejectionFreshFor / 2} {
 		withProgram(t, nil, func(t *testing.T, p *program) {
 			p.answers(http.StatusInternalServerError)
@@ -177,8 +177,8 @@ func TestObstacle_AnEndThatOnlyMetAnOutageIsNotOvertaken(t *testing.T) {
 				return http.StatusOK
 			})
 			about(model.EventSubscriptionUnserved)
-			assert.Equal(t, []string{"subscription.served", "subscription.unserved"}, p.after(2*time.Minute),
-				"%v after a probe", sinceProbe)
+			assert.Equal(t, []string{"subscription.unserved", "subscription.served", "subscription.unserved"},
+				p.after(2*time.Minute), "%v after a probe", sinceProbe)
 		})
 	}
 }

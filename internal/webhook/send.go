@@ -173,6 +173,8 @@ func (s *sender) attempt(ctx context.Context, chosenIn *state.State, w *state.We
 	if len(t.overtaken) > 0 {
 		s.endpoints[w.ID].overtaking[t.ID] = t.overtaken
 	}
+	t.othersWorked = t.AttemptCount > 0 && t.URLNumber == w.URLNumber &&
+		s.endpoints[w.ID].workedAt.After(t.LastAttempt().At)
 	stored := chosenIn.Deliveries.Get(t.ID)
 	time.AfterFunc(s.pace.Reserve().Delay(), func() {
 		// Check again after the wait: the term may have ended, or the delivery or its webhook may have changed.
@@ -180,7 +182,7 @@ func (s *sender) attempt(ctx context.Context, chosenIn *state.State, w *state.We
 		current := v.Webhooks.Get(w.ID)
 		_, leads := s.e.opts.Elector.Fence()
 		if !leads || v.Deliveries.Get(t.ID) != stored ||
-			current == nil || current.Deleted || current.Enabled != w.Enabled {
+			current == nil || current.Deleted || current.Enabled != w.Enabled || current.URLNumber != w.URLNumber {
 			s.done <- attemptResult{webhook: w.ID, id: t.ID}
 			return
 		}
@@ -204,7 +206,7 @@ func (e *Webhooks) attempt(ctx context.Context, w *state.Webhook, t *sendStep) a
 	d := t.Delivery
 	end := attemptResult{webhook: w.ID, id: d.ID}
 	result := &notify.AttemptResult{
-		Webhook: w.ID, URL: w.URL, ID: d.ID, EventKey: d.At, Due: d.NextAttemptAt,
+		Webhook: w.ID, URLNumber: w.URLNumber, ID: d.ID, EventKey: d.At, Due: d.NextAttemptAt,
 		Extra: t.reason == extra, HoldUntil: t.holdUntil, Overtaken: t.overtaken,
 	}
 	if !t.holdUntil.IsZero() {
@@ -221,6 +223,7 @@ func (e *Webhooks) attempt(ctx context.Context, w *state.Webhook, t *sendStep) a
 		return end // the attempt was interrupted, and does not count
 	}
 	a.Early = t.reason != scheduled
+	a.Rejected = !v.success && isRejection(&a, t.othersWorked)
 	a.TimedOut = v.outcome == OutcomeTimeout
 	result.Attempt = a
 	result.Success = v.success
@@ -241,6 +244,15 @@ func (e *Webhooks) attempt(ctx context.Context, w *state.Webhook, t *sendStep) a
 		end.pacedUntil = e.opts.Now().Add(pause)
 	}
 	return end
+}
+
+// isRejection reports whether a failed attempt shows that the receiver refuses this one event. A 5xx does so only if
+// the receiver has accepted another event since the previous attempt, because an outage looks the same.
+func isRejection(a *state.Attempt, othersWorked bool) bool {
+	if a.Status == 0 || isBusy(a.Status) || a.RetryAfter > 0 {
+		return false
+	}
+	return a.Status < http.StatusInternalServerError || othersWorked
 }
 
 // send posts the bodies of one attempt until one fails, and returns the last response.

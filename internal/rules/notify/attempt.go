@@ -10,8 +10,9 @@ import (
 
 // AttemptResult is the outcome of one attempt to deliver an event.
 type AttemptResult struct {
-	// Webhook is the id of the webhook, and URL the address that was called.
-	Webhook, URL string
+	// Webhook is the id of the webhook, and URLNumber says which of its URLs was called.
+	Webhook   string
+	URLNumber int
 	// ID identifies the delivery. EventKey identifies its event in the journal, and is needed only for the first
 	// attempt.
 	ID, EventKey string
@@ -59,6 +60,7 @@ func (r Rules) RecordAttempt(d *state.Draft, s *AttemptResult) *state.Delivery {
 		}
 		return one
 	}
+	sameURL, isCurrent := s.URLNumber == one.URLNumber, s.URLNumber == w.URLNumber
 	addAttempt(one, s)
 	one.Escalated = s.Escalated || one.Escalated && !s.Success
 	switch {
@@ -70,10 +72,12 @@ func (r Rules) RecordAttempt(d *state.Draft, s *AttemptResult) *state.Delivery {
 		clearEarlierEscalation(d, one)
 		finishDelivery(d, one, "")
 	case superseded: // keep the retry that the operator asked for
+	case !isCurrent && !one.Test: // the URL was replaced during the attempt
+		one.NextAttemptAt = d.Now.UTC()
 	case s.Gone:
 		one.FailuresInARow++
 		finishDelivery(d, one, DeadGone)
-	case s.Attempt.Early:
+	case s.Attempt.Early && sameURL:
 		one.NextAttemptAt = model.Later(one.NextAttemptAt, d.Now.Add(s.Attempt.RetryAfter).UTC())
 	default:
 		r.scheduleRetry(d, one, s)
@@ -84,7 +88,7 @@ func (r Rules) RecordAttempt(d *state.Draft, s *AttemptResult) *state.Delivery {
 		giveUpDeliveries(d, s.Overtaken)
 	}
 	w = updateWebhookWaits(d, w, one, s)
-	if !s.Skipped {
+	if !s.Skipped && isCurrent {
 		r.updateEndpoint(d, w, one, s)
 	}
 	r.trimLog(d, w.ID)
@@ -96,7 +100,7 @@ func (r Rules) RecordAttempt(d *state.Draft, s *AttemptResult) *state.Delivery {
 func updateWebhookWaits(d *state.Draft, old *state.Webhook, one *state.Delivery, s *AttemptResult) *state.Webhook {
 	w := *old
 	w.AlarmWaitsSince = alarmWaitsSince(d, old, one, s)
-	if s.Attempt.RetryAfter > 0 && s.URL == w.URL {
+	if s.Attempt.RetryAfter > 0 && s.URLNumber == w.URLNumber {
 		w.PausedUntil = model.Later(w.PausedUntil, d.Now.Add(s.Attempt.RetryAfter).UTC())
 	}
 	if w.AlarmWaitsSince.Equal(old.AlarmWaitsSince) && w.PausedUntil.Equal(old.PausedUntil) {
@@ -109,6 +113,14 @@ func updateWebhookWaits(d *state.Draft, old *state.Webhook, one *state.Delivery,
 // addAttempt appends an attempt to a delivery's record. Of consecutive early retries, it keeps only the last, because a
 // long outage causes one every minute.
 func addAttempt(one *state.Delivery, s *AttemptResult) {
+	if one.URLNumber != s.URLNumber { // failures at an earlier URL count for nothing
+		one.URLNumber = s.URLNumber
+		one.FailuresInARow = 0
+		one.RejectedSince = time.Time{}
+	}
+	if s.Attempt.Rejected && one.RejectedSince.IsZero() {
+		one.RejectedSince = s.Attempt.At.UTC()
+	}
 	kept := len(one.Attempts)
 	if kept > 1 && s.Attempt.Early && one.LastAttempt().Early {
 		kept--

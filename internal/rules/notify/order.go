@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"hash/fnv"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -17,11 +18,22 @@ const orphanFamily = "orphan."
 func orderOf(e *model.Event) state.QueueOrder {
 	o := state.QueueOrder{Rank: rankOf(e)}
 	if family := eventFamily(e.Type); family != "" {
-		sum := fnv.New64a()
-		sum.Write([]byte(state.Name(family, e.Data.Group, e.Data.InstanceID)))
-		o.OrderKey = strconv.FormatUint(sum.Sum64(), 36)
+		o.OrderKey = orderKey(family, e.Data.Group, e.Data.InstanceID)
+	}
+	if eventFamily(e.Type) == orphanFamily {
+		keys := e.Data.SubscriptionNames()
+		for i, sub := range keys {
+			keys[i] = orderKey("subscription", e.Data.Group, sub)
+		}
+		o.SharedKeys = strings.Join(model.RemoveDuplicates(keys), " ")
 	}
 	return o
+}
+
+func orderKey(parts ...string) string {
+	sum := fnv.New64a()
+	sum.Write([]byte(state.Name(parts...)))
+	return strconv.FormatUint(sum.Sum64(), 36)
 }
 
 // eventFamily returns a key that all orphan events share, as do the events of one kind of alarm. It returns "" for
@@ -62,13 +74,9 @@ func rankOf(e *model.Event) state.Rank {
 	return state.RankOrdinary
 }
 
-// subjectsOf returns the orphan ids or subscriptions that an event begins or ends an alarm for. It returns nil if the
-// event applies to the whole alarm.
+// subjectsOf returns the subscriptions that an event is about. It returns nil if the event applies to a whole alarm.
 func subjectsOf(e *model.Event) []string {
-	switch alarm := AlarmOf(e.Type); {
-	case alarm == nil:
-		return e.Data.OrphanIDs
-	case alarm.endsAsWhole:
+	if alarm := AlarmOf(e.Type); alarm != nil && alarm.endsAsWhole {
 		return nil
 	}
 	return e.Data.SubscriptionNames()
@@ -89,28 +97,44 @@ func Predecessors(s *state.State, d *state.Delivery) (earlier []*state.Delivery,
 	if d.OrderKey == "" || !d.AlarmKey.IsZero() {
 		return nil, true
 	}
-	r := overlapFilter{of: d}
-	for one := range s.Deliveries.OfOrderKey(d.WebhookID, d.OrderKey) {
-		if one.At >= d.At || len(earlier) == maxPredecessors {
-			break
+	found := map[string]*state.Delivery{} // by event key; nil for an event without an attempt
+	collect := func(key string, includes func(json.RawMessage) bool) {
+		n := 0
+		for one := range s.Deliveries.OfOrderKey(d.WebhookID, key) {
+			if one.At >= d.At || n == maxPredecessors {
+				break
+			}
+			if includes(one.Event) {
+				found[one.At] = one
+				n++
+			}
 		}
-		if r.includes(one.Event) {
-			earlier = append(earlier, one)
+		n = 0
+		for eventKey := range s.Unsent.OfOrderKey(d.WebhookID, key) {
+			if eventKey >= d.At || n == maxPredecessors {
+				break
+			}
+			if includes(s.Event(eventKey).JSON) {
+				found[eventKey] = nil
+				n++
+			}
 		}
 	}
-	for eventKey := range s.Unsent.OfOrderKey(d.WebhookID, d.OrderKey) {
-		if eventKey >= d.At || len(earlier) == maxPredecessors {
-			break
-		}
-		if r.includes(s.Event(eventKey).JSON) {
-			earlier = append(earlier, FirstDelivery(s, d.WebhookID, eventKey))
-		}
+	collect(d.OrderKey, (&overlapFilter{of: d}).includes)
+	for key := range strings.FieldsSeq(d.SharedKeys) {
+		collect(key, func(json.RawMessage) bool { return true })
 	}
-	slices.SortFunc(earlier, func(a, b *state.Delivery) int { return strings.Compare(a.At, b.At) })
+	for _, eventKey := range slices.Sorted(maps.Keys(found))[:min(len(found), maxPredecessors)] {
+		one := found[eventKey]
+		if one == nil {
+			one = FirstDelivery(s, d.WebhookID, eventKey)
+		}
+		earlier = append(earlier, one)
+	}
 	return earlier, len(earlier) < maxPredecessors
 }
 
-// overlapFilter finds the events that share an orphan or a subscription with one delivery's event. It avoids decoding
+// overlapFilter finds the events that share a subscription with one delivery's event. It avoids decoding
 // JSON where it can.
 type overlapFilter struct {
 	of    *state.Delivery

@@ -98,7 +98,8 @@ func TestPeopleAndPipelinesSignInAtARealIssuerThroughAStandby(t *testing.T) {
 	t.Parallel()
 	issuer, further := issuerURL(t), issuerURL(t)
 	file, secret := filepath.Join(t.TempDir(), "tokens.yaml"), filepath.Join(t.TempDir(), "secret")
-	identities := "identities:\n- {claims: {groups: shop-team}, scope: operator, groups: [shop]}\n" +
+	identities := "rights_add_up: true\nidentities:\n" +
+		"- {claims: {groups: shop-team}, scope: operator, groups: [shop]}\n" +
 		"- {claims: {sub: pipeline}, scope: operator}\n"
 	require.NoError(t, os.WriteFile(file, []byte(identities), 0o600))
 	require.NoError(t, os.WriteFile(secret, []byte(clientSecret+"\r\n"), 0o600))

@@ -1,0 +1,99 @@
+package webhook
+
+import (
+	"fmt"
+	"net/http"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+func orphansOf(worker string, cause model.Status, subs ...string) model.EventData {
+	return model.EventData{Group: "g", InstanceID: worker, Cause: cause, Subscriptions: subs}
+}
+
+func (p *program) takes(slowness time.Duration) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.slowness = slowness
+}
+
+// During an outage, a subscription moves from v1 to v2, and v2 crashes.
+func TestInOrder_AReceiverEndsWithTheTruthAboutASubscription(t *testing.T) {
+	t.Parallel()
+	for _, status := range []int{http.StatusInternalServerError, http.StatusBadGateway} {
+		for _, slowness := range []time.Duration{0, 5 * time.Second} {
+			for outage := time.Second; outage < 3*time.Minute; outage += 11 * time.Second {
+				for _, newURL := range []bool{false, true} {
+					withProgram(t, nil, func(t *testing.T, p *program) {
+						p.answers(status)
+						p.takes(slowness)
+						p.emit(model.Event{Type: model.EventOrphanDetected, Data: orphansOf("v1", model.StatusDraining, "s")})
+						p.emit(model.Event{Type: model.EventOrphanResolved, Data: orphansOf("v1", model.StatusDraining, "s")})
+						p.emit(model.Event{Type: model.EventOrphanDetected, Data: orphansOf("v2", model.StatusStale, "s")})
+						p.after(outage)
+						p.answers(http.StatusOK)
+						p.takes(0)
+						within := 2 * time.Minute
+						if newURL {
+							within = slowness + 2*time.Second
+							_, err := p.w.Patch(t.Context(), p.hook.ID, Patch{URL: new("http://127.0.0.1:10/")})
+							require.NoError(t, err)
+						}
+						assert.Equal(t, []string{"orphan.detected v1", "orphan.resolved v1", "orphan.detected v2"},
+							p.after(within), "%d after %v, for %v, new URL: %v", status, slowness, outage, newURL)
+					})
+				}
+			}
+		}
+	}
+}
+
+func TestRecordAttempt_AFormerURLCannotDisableTheWebhook(t *testing.T) {
+	t.Parallel()
+	withProgram(t, nil, func(t *testing.T, p *program) {
+		p.answers(http.StatusGone)
+		p.takes(5 * time.Second)
+		p.orphan(model.EventOrphanDetected, "a", model.StatusStale)
+		p.after(time.Second)
+		p.answers(http.StatusOK)
+		_, err := p.w.Patch(t.Context(), p.hook.ID, Patch{URL: new("http://127.0.0.1:10/")})
+		require.NoError(t, err)
+		assert.Equal(t, []string{"orphan.detected a"}, p.after(10*time.Second))
+	})
+}
+
+// The crashed pod has taken the work of twenty pods, whose events are at the end of the queue.
+func TestInOrder_ACrashInARolloutPassesItsPriorityOn(t *testing.T) {
+	t.Parallel()
+	const pods, predecessors = 5000, 20
+	withProgram(t, nil, func(t *testing.T, p *program) {
+		p.takes(100 * time.Millisecond)
+		var subs []string
+		for first := 0; first < pods; first += 100 {
+			require.NoError(t, p.c.Change(t.Context(), func(d *state.Draft) error {
+				for pod := first; pod < first+100; pod++ {
+					subs = append(subs, fmt.Sprint("s", pod))
+					d.Emit(model.EventOrphanDetected, orphansOf(fmt.Sprint(pod), model.StatusDraining, subs[pod]))
+					d.Emit(model.EventOrphanResolved, orphansOf(fmt.Sprint(pod), model.StatusDraining, subs[pod]))
+				}
+				return nil
+			}))
+		}
+		crash := orphansOf("crashed", model.StatusStale, subs[pods-predecessors:]...)
+		p.emit(model.Event{Type: model.EventOrphanDetected, Data: crash})
+		lines := p.after(2 * time.Second)
+		require.Contains(t, lines, "orphan.detected crashed")
+		for pod := pods - predecessors; pod < pods; pod++ {
+			assert.Contains(t, lines[:slices.Index(lines, "orphan.detected crashed")], fmt.Sprint("orphan.resolved ", pod))
+		}
+		p.shutDown()
+		time.Sleep(time.Second)
+	})
+}
