@@ -227,7 +227,9 @@ func TestWithdrawUnwanted_NoWorkerIsAskedForWorkThatAPersonHasEnded(t *testing.T
 		"their worker is forgotten": {
 			func(d *state.Draft, _ string) error { peers.Remove(d, gone, "removed"); return nil }, nil,
 		},
-		"it is withdrawn": {func(d *state.Draft, id string) error { _, err := takeover.Withdraw(d, id); return err }, nil},
+		"it is withdrawn": {
+			func(d *state.Draft, id string) error { _, err := takeover.Withdraw(d, id); return err }, nil,
+		},
 	} {
 		w := newWorld(t, start, timeout)
 		w.beats(0, "a", 1)

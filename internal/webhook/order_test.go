@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
+	"strconv"
 	"testing"
 	"time"
 
@@ -27,6 +28,7 @@ func (p *program) takes(slowness time.Duration) {
 // During an outage, a subscription moves from v1 to v2, and v2 crashes.
 func TestInOrder_AReceiverEndsWithTheTruthAboutASubscription(t *testing.T) {
 	t.Parallel()
+	left, crashed := orphansOf("v1", model.StatusDraining, "s"), orphansOf("v2", model.StatusStale, "s")
 	for _, status := range []int{http.StatusInternalServerError, http.StatusBadGateway} {
 		for _, slowness := range []time.Duration{0, 5 * time.Second} {
 			for outage := time.Second; outage < 3*time.Minute; outage += 11 * time.Second {
@@ -34,9 +36,9 @@ func TestInOrder_AReceiverEndsWithTheTruthAboutASubscription(t *testing.T) {
 					withProgram(t, nil, func(t *testing.T, p *program) {
 						p.answers(status)
 						p.takes(slowness)
-						p.emit(model.Event{Type: model.EventOrphanDetected, Data: orphansOf("v1", model.StatusDraining, "s")})
-						p.emit(model.Event{Type: model.EventOrphanResolved, Data: orphansOf("v1", model.StatusDraining, "s")})
-						p.emit(model.Event{Type: model.EventOrphanDetected, Data: orphansOf("v2", model.StatusStale, "s")})
+						p.emit(model.Event{Type: model.EventOrphanDetected, Data: left})
+						p.emit(model.Event{Type: model.EventOrphanResolved, Data: left})
+						p.emit(model.Event{Type: model.EventOrphanDetected, Data: crashed})
 						p.after(outage)
 						p.answers(http.StatusOK)
 						p.takes(0)
@@ -80,8 +82,8 @@ func TestInOrder_ACrashInARolloutPassesItsPriorityOn(t *testing.T) {
 			require.NoError(t, p.c.Change(t.Context(), func(d *state.Draft) error {
 				for pod := first; pod < first+100; pod++ {
 					subs = append(subs, fmt.Sprint("s", pod))
-					d.Emit(model.EventOrphanDetected, orphansOf(fmt.Sprint(pod), model.StatusDraining, subs[pod]))
-					d.Emit(model.EventOrphanResolved, orphansOf(fmt.Sprint(pod), model.StatusDraining, subs[pod]))
+					d.Emit(model.EventOrphanDetected, orphansOf(strconv.Itoa(pod), model.StatusDraining, subs[pod]))
+					d.Emit(model.EventOrphanResolved, orphansOf(strconv.Itoa(pod), model.StatusDraining, subs[pod]))
 				}
 				return nil
 			}))
@@ -90,8 +92,9 @@ func TestInOrder_ACrashInARolloutPassesItsPriorityOn(t *testing.T) {
 		p.emit(model.Event{Type: model.EventOrphanDetected, Data: crash})
 		lines := p.after(2 * time.Second)
 		require.Contains(t, lines, "orphan.detected crashed")
+		before := lines[:slices.Index(lines, "orphan.detected crashed")]
 		for pod := pods - predecessors; pod < pods; pod++ {
-			assert.Contains(t, lines[:slices.Index(lines, "orphan.detected crashed")], fmt.Sprint("orphan.resolved ", pod))
+			assert.Contains(t, before, fmt.Sprint("orphan.resolved ", pod))
 		}
 		p.shutDown()
 		time.Sleep(time.Second)
