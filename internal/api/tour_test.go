@@ -188,6 +188,14 @@ func tourAssignments(h *harness) {
 	h.want(200, "POST", "/v1/assignments/"+a.ID+"/ack", nil).decode(t, &a)
 	assert.Equal(t, apigen.AssignmentStateAcknowledged, a.State)
 	assert.NotNil(t, a.AcknowledgedAt)
+	h.want(409, "DELETE", "/v1/assignments/"+a.ID, nil)
+
+	h.want(201, "POST", "/v1/assignments",
+		`{"group":"orders","target_instance_id":"worker-2","subscriptions":["regretted"]}`).decode(t, &a)
+	for range 2 {
+		h.want(200, "DELETE", "/v1/assignments/"+a.ID, nil).decode(t, &a)
+		assert.Equal(t, apigen.AssignmentStateExpired, a.State)
+	}
 }
 
 func tourIntegrations(h *harness) {
