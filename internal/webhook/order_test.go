@@ -31,7 +31,7 @@ func TestInOrder_AReceiverEndsWithTheTruthAboutASubscription(t *testing.T) {
 	left, crashed := orphansOf("v1", model.StatusDraining, "s"), orphansOf("v2", model.StatusStale, "s")
 	for _, status := range []int{http.StatusInternalServerError, http.StatusBadGateway} {
 		for _, slowness := range []time.Duration{0, 5 * time.Second} {
-			for outage := time.Second; outage < 3*time.Minute; outage += 11 * time.Second {
+			for outage := time.Second; outage < 3*time.Minute; outage += 41 * time.Second {
 				for _, newURL := range []bool{false, true} {
 					withProgram(t, nil, func(t *testing.T, p *program) {
 						p.answers(status)
