@@ -39,24 +39,24 @@ type choice struct {
 
 // With these values, the chart creates no token file. Kustomize cannot create one.
 const (
-	ownTokens = "auth: {existingSecret: own}"
-	noTokens  = "auth: {insecureNoAuth: true}"
+	ownAuthFile = "auth: {existingSecret: own}"
+	noAuth      = "auth: {insecureNoAuth: true}"
 )
 
 func choices() []choice {
 	return []choice{
-		{"as delivered", []string{"auth-file", "defaults"}, "{store: consul, " + ownTokens + "}"},
-		{"on PostgreSQL", []string{"auth-file", "postgres", "defaults"}, "{store: postgres, " + ownTokens + "}"},
-		{"without authentication", []string{"no-auth", "defaults"}, "{store: consul, " + noTokens + "}"},
+		{"as delivered", []string{"auth-file", "defaults"}, "{store: consul, " + ownAuthFile + "}"},
+		{"on PostgreSQL", []string{"auth-file", "postgres", "defaults"}, "{store: postgres, " + ownAuthFile + "}"},
+		{"without authentication", []string{"no-auth", "defaults"}, "{store: consul, " + noAuth + "}"},
 		{
 			"with everything",
 			[]string{"auth-file", "consul-token", "service-monitor", "defaults"},
-			"{store: consul, consul: {tokenSecret: coordsvc-consul}, serviceMonitor: {enabled: true}, " + ownTokens + "}",
+			"{store: consul, consul: {tokenSecret: coordsvc-consul}, serviceMonitor: {enabled: true}, " + ownAuthFile + "}",
 		},
 		{
 			"without authentication, with a token for Consul",
 			[]string{"no-auth", "consul-token", "defaults"},
-			"{store: consul, consul: {tokenSecret: coordsvc-consul}, " + noTokens + "}",
+			"{store: consul, consul: {tokenSecret: coordsvc-consul}, " + noAuth + "}",
 		},
 	}
 }
@@ -229,11 +229,13 @@ func TestHelmsLinterHasNothingToSay(t *testing.T) {
 // What cannot work is refused before anything is installed, with the value named.
 func TestTheChartRefusesWhatCannotWork(t *testing.T) {
 	for name, wrong := range map[string]struct{ values, want string }{
-		"a value that does not exist":       {"replica: 3", "replica"},
-		"no replica":                        {"replicas: 0", "replicas"},
-		"a number in words":                 {"replicas: three", "replicas"},
-		"no store":                          {`store: ""`, "store: set it to"},
-		"two ways of authentication":        {"auth: {insecureNoAuth: true, existingSecret: own}", "auth.insecureNoAuth"},
+		"a value that does not exist": {"replica: 3", "replica"},
+		"no replica":                  {"replicas: 0", "replicas"},
+		"a number in words":           {"replicas: three", "replicas"},
+		"no store":                    {`store: ""`, "store: set it to"},
+		"two ways of authentication": {
+			"auth: {insecureNoAuth: true, existingSecret: own}", "auth.insecureNoAuth",
+		},
 		"a setting that the chart makes":    {`settings: {COORDSVC_LISTEN: ":9"}`, "settings.COORDSVC_LISTEN"},
 		"a secret among the settings":       {"settings: {COORDSVC_AMQP_URL: x}", "settings.COORDSVC_AMQP_URL"},
 		"a setting by its flag":             {"settings: {log-level: debug}", "log-level"},
@@ -282,7 +284,7 @@ serviceMonitor: {enabled: true, labels: {release: monitoring}}
 		t.Errorf("%+v", set.Spec.Template)
 	}
 	if data := all.configs[0].Data; data["COORDSVC_MAX_PEERS"] != "5000000" || data["COORDSVC_READ_ONLY"] != "true" ||
-		data["OTEL_TRACES_SAMPLER_ARG"] != "0.01" || data["COORDSVC_CLUSTER"] != "kubernetes" {
+		data["OTEL_TRACES_SAMPLER_ARG"] != "0.01" || data["COORDSVC_CLUSTER"] != "coordsvc.coordsvc" {
 		t.Errorf("settings %v", data)
 	}
 	rules := all.policies[0].Spec.Egress
@@ -315,12 +317,12 @@ func TestWithACertificateEverybodySpeaksTLS(t *testing.T) {
 
 // The notes name what is waited for, and where to look.
 func TestTheNotesNameTheSecretsAndTheService(t *testing.T) {
-	files, err := rendered(t, "elsewhere", "consul: {tokenSecret: coordsvc-consul}")
+	files, err := rendered(t, "elsewhere", "{consul: {tokenSecret: coordsvc-consul}, "+ownAuthFile+"}")
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, want := range []string{
-		"coordsvc-engines (amqp-url), coordsvc-auth (tokens.yaml), coordsvc-consul (token)",
+		"own (tokens.yaml), coordsvc-consul (token)",
 		"--set store=embedded", "kubectl -n elsewhere rollout status statefulset/coordsvc",
 		"http://coordsvc.elsewhere.svc:8080",
 	} {

@@ -161,7 +161,8 @@ func dataOutlastsAnUpgradeAndAMove(c *cluster, commands map[string]string) {
 
 // Without a store, the released chart names every cluster "kubernetes".
 func twoInstallationsDoNotMerge(c *cluster, commands map[string]string) {
-	c.run("mkdir released", "tar -xzf "+root(c.t, "testdata/released/19255823/source.tar.gz")+" -C released deploy/helm")
+	archive := root(c.t, "testdata/released/19255823/source.tar.gz")
+	c.run("mkdir released", "tar -xzf "+archive+" -C released deploy/helm")
 	const values = " --set image.tag=v1,postgres.existingSecret=coordsvc-postgres,auth.existingSecret=,auth.insecureNoAuth=true"
 	in := func(namespace string) string {
 		return strings.NewReplacer("namespace coordsvc", "namespace "+namespace, "-n coordsvc", "-n "+namespace).

@@ -16,12 +16,12 @@ func TestBothFormsMakeTheSame(t *testing.T) {
 		same(t, c.name, kustomized(t, c.components), restricted(t, c.values))
 	}
 	for _, store := range []string{"embedded", "kubernetes"} {
-		same(t, store, build(t, inMemory(t), "/overlays/"+store), restricted(t, ownTokens+"\nstore: "+store))
+		same(t, store, build(t, inMemory(t), "/overlays/"+store), restricted(t, ownAuthFile+"\nstore: "+store))
 	}
 	same(t, "on OpenShift", kustomized(t, []string{"auth-file", "defaults", "openshift", "open-egress"}),
-		templated(t, ownTokens+"\npodSecurityContext: {runAsUser: null, runAsGroup: null, fsGroup: null}"))
+		templated(t, ownAuthFile+"\npodSecurityContext: {runAsUser: null, runAsGroup: null, fsGroup: null}"))
 	same(t, "no-auth on top of auth-file", kustomized(t, []string{"auth-file", "no-auth", "defaults"}),
-		restricted(t, noTokens))
+		restricted(t, noAuth))
 }
 
 func same(t *testing.T, name string, a, b objects) {
