@@ -33,7 +33,9 @@ func TestSystemdUnitSeesACrashAsASignalAndNotAsAWrongSetting(t *testing.T) {
 	require.NoError(t, err)
 	s.signal(syscall.SIGQUIT)
 	<-s.exited
-	assert.Contains(t, s.cmd.ProcessState.String(), "signal: abort")
+	// systemd restarts after any signal. It is usually SIGABRT, but the runtime can fault while it prints the stack of
+	// a thread that SIGQUIT has interrupted.
+	assert.Contains(t, s.cmd.ProcessState.String(), "signal: ")
 }
 
 func TestTokenFileKeepsTheModeOfTheSystemdGuideWithoutAWarning(t *testing.T) {
