@@ -57,6 +57,30 @@ func TestInOrder_AReceiverEndsWithTheTruthAboutASubscription(t *testing.T) {
 	}
 }
 
+func TestGiveUpOvertaken_KeepsTheOtherSubscriptionsOfAnEvent(t *testing.T) {
+	t.Parallel()
+	withProgram(t, nil, func(t *testing.T, p *program) {
+		p.mu.Lock()
+		p.status = func(line string) int {
+			if line == "orphan.detected v1" {
+				return http.StatusBadRequest
+			}
+			return http.StatusOK
+		}
+		p.mu.Unlock()
+		both := orphansOf("v1", model.StatusStale, "s", "u")
+		both.Uncovered, both.OrphanIDs = both.Subscriptions, []string{"orp_s", "orp_u"}
+		p.emit(model.Event{Type: model.EventOrphanDetected, Data: both})
+		p.emit(model.Event{Type: model.EventOrphanResolved, Data: orphansOf("v1", model.StatusStale, "s")})
+		require.Equal(t, []string{"orphan.resolved v1"}, p.after(2*time.Minute))
+		p.answers(http.StatusOK)
+		require.Equal(t, []string{"orphan.detected v1"}, p.after(time.Hour))
+		got := &p.newest.Data
+		assert.Equal(t, [][]string{{"u"}, {"u"}, {"orp_u"}},
+			[][]string{got.Subscriptions, got.Uncovered, got.OrphanIDs})
+	})
+}
+
 func TestRecordAttempt_AFormerURLCannotDisableTheWebhook(t *testing.T) {
 	t.Parallel()
 	withProgram(t, nil, func(t *testing.T, p *program) {

@@ -33,6 +33,7 @@ type program struct {
 	calls, arrivals []time.Time
 	lines           []string
 	busy, busiest   int
+	newest          model.Event // of the accepted ones
 }
 
 func withProgram(t *testing.T, adapt func(*Options), story func(*testing.T, *program)) {
@@ -64,6 +65,7 @@ func (p *program) RoundTrip(r *http.Request) (*http.Response, error) {
 	p.calls = append(p.calls, time.Now())
 	if status == http.StatusOK {
 		p.lines = append(p.lines, line)
+		p.newest = e
 		p.arrivals = append(p.arrivals, time.Now())
 	}
 	p.busy++

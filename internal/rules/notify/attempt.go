@@ -85,7 +85,7 @@ func (r Rules) RecordAttempt(d *state.Draft, s *AttemptResult) *state.Delivery {
 	d.PutDelivery(one)
 	if s.Success {
 		queueFollowUp(d, one)
-		giveUpDeliveries(d, s.Overtaken)
+		giveUpOvertaken(d, s.Overtaken, one)
 	}
 	w = updateWebhookWaits(d, w, one, s)
 	if !s.Skipped && isCurrent {
@@ -129,16 +129,6 @@ func addAttempt(one *state.Delivery, s *AttemptResult) {
 	one.AttemptCount++
 	if s.Extra {
 		one.ExtraAt = s.Attempt.At.UTC()
-	}
-}
-
-func giveUpDeliveries(d *state.Draft, ids []string) {
-	for _, id := range ids {
-		if old := d.Deliveries.Get(id); old != nil && old.Pending() {
-			dead := *old
-			finishDelivery(d, &dead, DeadExhausted)
-			d.PutDelivery(&dead)
-		}
 	}
 }
 

@@ -17,10 +17,11 @@ const orphanFamily = "orphan."
 
 func orderOf(e *model.Event) state.QueueOrder {
 	o := state.QueueOrder{Rank: rankOf(e)}
-	if family := eventFamily(e.Type); family != "" {
+	family := eventFamily(e.Type)
+	if family != "" {
 		o.OrderKey = orderKey(family, e.Data.Group, e.Data.InstanceID)
 	}
-	if eventFamily(e.Type) == orphanFamily {
+	if family == orphanFamily {
 		keys := e.Data.SubscriptionNames()
 		for i, sub := range keys {
 			keys[i] = orderKey("subscription", e.Data.Group, sub)
