@@ -28,6 +28,7 @@ nav:
       - README.md
       - docs/concepts.md
       - docs/watch.md
+      - docs/replacements.md
       - docs/tutorial.md
   - Write a worker:
       - Go: docs/workers/go.md

@@ -2092,7 +2092,9 @@ paths:
           example: worker-3
         - name: claimable
           in: query
-          description: Only open, unclaimed records. `false` is the same as leaving it out.
+          description: |
+            Only open, unclaimed records. `false` is the same as leaving it out. The list also has the resolved records
+            whose work a replacement runs, because an ordinary worker can claim that work too.
           schema: {type: boolean}
           example: true
         - name: wait
@@ -2469,6 +2471,61 @@ paths:
         '403': {$ref: '#/components/responses/Forbidden'}
         '404': {$ref: '#/components/responses/NotFound'}
         '409': {$ref: '#/components/responses/Conflict'}
+        '429': {$ref: '#/components/responses/Limited'}
+        '500': {$ref: '#/components/responses/Internal'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/replacements:
+    post:
+      tags: [claims]
+      operationId: requestReplacement
+      x-coordsvc-scopes: [worker]
+      x-coordsvc-binding: {covers: instance, group: body.group, default: default, instance: body.instance_id}
+      x-coordsvc-repeatable: true
+      x-coordsvc-audit: none
+      summary: Stand in for a lost worker
+      description: |
+        A replacement runs the work of a lost watched worker until an ordinary worker wants it. It is safe to start one
+        for every `orphan.detected`, however late or often that arrives. `coordsvc agent --replacement` does all of this:
+
+        1. Make up a new `instance_id`, and request all subscriptions in the event's `uncovered` at once.
+        2. With the outcome `wait`, repeat the request after a second. The replacement holds nothing meanwhile. With
+           `exit`, it is not needed. Retry a failed request, also a 404 from an older leader, for `start_within_seconds`,
+           and start nothing without the outcome `start`.
+        3. With `start`, run the `subscriptions` of the response, which may be fewer than you requested. Send heartbeats
+           over HTTP at once, with those subscriptions and `"replacement": true`, as often as `next_heartbeat_seconds` says.
+        4. When a heartbeat's response has `lost`, announce a shutdown with the intent `preemption`, stop all work, and
+           send `finished`. Keep reporting the subscriptions until they have stopped, because ordinary workers wait for that.
+
+        The work starts as soon as its old worker has stopped if that worker crashed, failed or was preempted. After any
+        other end, it starts only after the workload's `alert_after`, and never if the workload has `dismiss_after`.
+
+        The intent with which a replacement leaves decides when the next one starts: at once after `preemption`, after
+        `alert_after` with `health_failure` or `maintenance`, and never after `graceful`, which says that its work is done.
+        A replacement gets no fencing token.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/ReplacementRequest'}
+            examples:
+              replacement:
+                value: {group: orders, instance_id: replacement-k3x9q2mf, subscriptions: [order-projection]}
+      responses:
+        '200':
+          description: What the replacement should do. After `start`, a repeat gets the same subscriptions.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/ReplacementReply'}
+              examples:
+                start:
+                  value: {outcome: start, subscriptions: [order-projection], start_within_seconds: 300}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        '415': {$ref: '#/components/responses/UnsupportedMediaType'}
+        '422': {$ref: '#/components/responses/Invalid'}
         '429': {$ref: '#/components/responses/Limited'}
         '500': {$ref: '#/components/responses/Internal'}
         '503': {$ref: '#/components/responses/Unavailable'}
@@ -4555,6 +4612,10 @@ components:
           description: |
             A number that changes whenever the process makes progress, such as the count of handled messages. Without
             it, a worker is never `stuck`.
+        replacement:
+          type: boolean
+          nullable: true
+          description: The process has started through `POST /v1/replacements`. Send it in every heartbeat. The default is false.
         transient:
           type: boolean
           nullable: true
@@ -4763,6 +4824,11 @@ components:
             The revision of the list in `serve`. Ignore a list whose revision is below your `follows`. If `serve` is
             absent, this is the new revision of the list that you already have.
         when_cut_off: {$ref: '#/components/schemas/WhenCutOff'}
+        awaits_replacement:
+          type: boolean
+          description: >-
+            True while a replacement may still run one of this heartbeat's subscriptions, and otherwise absent. To never
+            overlap with it, report your subscriptions first, and start them once this key is absent.
         version_failing:
           type: boolean
           description: >-
@@ -5672,7 +5738,7 @@ components:
       required: [subscription, holder, fencing_token]
       properties:
         subscription: {type: string}
-        holder: {type: string, description: 'The worker that has it now. The sender''s own id means a newer process under that id.'}
+        holder: {type: string, description: 'The worker that has it now. The sender''s own id means a newer process under that id. For a replacement, it can be empty.'}
         fencing_token:
           type: integer
           format: int64
@@ -5956,6 +6022,7 @@ components:
           nullable: true
           description: When `progress` last changed, or the work began. Null without work in flight, or without `progress`.
         flapping: {type: boolean, description: 'The worker turned stale and recovered three times within ten minutes. The service then holds its orphans for a while.'}
+        replacement: {type: boolean, description: 'True if the worker stands in for a lost one, and otherwise absent.'}
         flapping_until: {type: string, format: date-time, nullable: true, description: 'When the flag ends, unless the worker turns stale and recovers again.'}
         incarnation: {type: string, nullable: true}
         first_seen: {type: string, format: date-time, nullable: true, description: 'When its first message arrived.'}
@@ -6111,6 +6178,29 @@ components:
           type: boolean
           nullable: true
           description: Send `true` to get a new `fencing_token` for your own claim that is `inherited`.
+    ReplacementRequest:
+      type: object
+      required: [instance_id, subscriptions]
+      properties:
+        instance_id: {type: string, minLength: 1, maxLength: 255, description: 'A new id for each replacement. Two processes with one id would both get the work.'}
+        group: {type: string, nullable: true, minLength: 1, maxLength: 255, default: default, description: 'The group of the lost worker.'}
+        subscriptions:
+          type: array
+          minItems: 1
+          maxItems: 1000
+          description: The subscriptions that the replacement offers to run.
+          items: {type: string, minLength: 1, maxLength: 255}
+    ReplacementReply:
+      type: object
+      required: [outcome, subscriptions, start_within_seconds]
+      properties:
+        outcome: {type: string, description: '`start`, `wait` or `exit`.'}
+        subscriptions:
+          type: array
+          description: With `start`, the subscriptions to run. Otherwise it is empty.
+          items: {type: string}
+        detail: {type: string, description: 'With `wait` and `exit`, the reason as a sentence.'}
+        start_within_seconds: {type: number, format: double, description: 'The workload''s `start_within`, which is 300 by default.'}
     ClaimState:
       type: string
       description: |

@@ -75,6 +75,8 @@ func hasRequiredField(response any) bool {
 		return a.Saved != nil
 	case *rest.ShutdownReply:
 		return a.Outcome != ""
+	case *rest.ReplacementReply:
+		return a.Outcome == "start" || a.Detail != nil
 	case *rest.ElectionAttempt:
 		return a.Epoch > 0
 	case *rest.Election:

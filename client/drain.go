@@ -107,7 +107,7 @@ func (w *Worker) departure() Departure {
 // announce repeats the shutdown notification until a replica acknowledges it.
 func (w *Worker) announce(ctx context.Context, began time.Time) {
 	defer close(w.announced)
-	if !w.hasJoined() {
+	if !w.HasJoined() {
 		return
 	}
 	// The work has usually ended already, so wait briefly to report both in one notification.

@@ -52,7 +52,9 @@ func (w *Worker) runCallbacks(life context.Context) {
 		newest := w.state.newest
 		leaving := w.state.departure != nil
 		w.mu.Unlock()
-		h.notifyLost(ctx, newest.Lost)
+		if !w.handBack(newest.Lost) {
+			h.notifyLost(ctx, newest.Lost)
+		}
 		h.notifyStatus(ctx, newest.Status)
 		h.notifyReady()
 		h.notifyDirectives(ctx, newest.Directives)

@@ -131,7 +131,7 @@ type Options struct {
 
 // Departure says why and within what time a worker leaves.
 type Departure struct {
-	// Intent is the reason for leaving. The default is Graceful.
+	// Intent is the reason for leaving. The default is Graceful, or Maintenance for the drain of a replacement.
 	Intent Intent
 	// Within is how long the drain may take. With 0, the worker leaves at once.
 	Within time.Duration

@@ -31,7 +31,8 @@ type Worker struct {
 // signals has the channels that a worker's goroutines wait on.
 type signals struct {
 	// wake triggers a heartbeat, answered signals a new response to the callbacks, and claimed wakes awaitClaims.
-	wake, answered, claimed chan struct{}
+	// resulted wakes AwaitReplacements after a response or an error.
+	wake, answered, claimed, resulted chan struct{}
 	// ended is closed when OnDrain has returned. announced is closed when the service has acknowledged the shutdown, or
 	// no longer needs to. done is closed when the worker has stopped.
 	ended, announced, done chan struct{}
@@ -57,6 +58,8 @@ type state struct {
 	isLeader      *bool
 	// starting has the subscription that OnClaim is starting right now.
 	starting []string
+	// granted has the subscriptions that a replacement was given, and is nil for an ordinary worker.
+	granted []string
 	// changed is closed and replaced when the number in flight changes.
 	changed chan struct{}
 	shutdownState
@@ -118,7 +121,7 @@ func Start(ctx context.Context, o Options) (*Worker, error) {
 		signals: signals{
 			wake: make(chan struct{}, 1), answered: make(chan struct{}, 1), claimed: make(chan struct{}, 1),
 			ended: make(chan struct{}), announced: make(chan struct{}), done: make(chan struct{}),
-			joined: make(chan struct{}), refused: make(chan error, 1),
+			joined: make(chan struct{}), refused: make(chan error, 1), resulted: make(chan struct{}, 1),
 		},
 		state: state{
 			subscriptions: unique(o.Subscriptions), labels: maps.Clone(o.Labels), changed: make(chan struct{}),
@@ -156,12 +159,13 @@ func Start(ctx context.Context, o Options) (*Worker, error) {
 func (w *Worker) Join() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if w.state.departure == nil && !w.hasJoined() {
+	if w.state.departure == nil && !w.HasJoined() {
 		close(w.joined)
 	}
 }
 
-func (w *Worker) hasJoined() bool { return isClosed(w.joined) }
+// HasJoined reports whether the worker has begun its heartbeats.
+func (w *Worker) HasJoined() bool { return isClosed(w.joined) }
 
 // Done is closed when the worker has stopped and sent its final message.
 func (w *Worker) Done() <-chan struct{} { return w.done }
@@ -189,7 +193,7 @@ func (w *Worker) Drain(d Departure) {
 	if w.state.departure != nil {
 		return
 	}
-	d.Intent = orDefault(d.Intent, Graceful)
+	d.Intent = orDefault(d.Intent, w.state.stopIntent(&d))
 	w.state.departure = &d
 	w.state.leftAt = time.Now()
 	w.state.leftWith = unique(slices.Concat(w.state.subscriptions, w.state.starting))

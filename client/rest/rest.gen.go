@@ -1447,6 +1447,9 @@ type HeartbeatReply struct {
 	// Assignments This worker's assignments that it has neither acknowledged nor reported.
 	Assignments []Assignment `json:"assignments"`
 
+	// AwaitsReplacement True while a replacement may still run one of this heartbeat's subscriptions, and otherwise absent. To never overlap with it, report your subscriptions first, and start them once this key is absent.
+	AwaitsReplacement *bool `json:"awaits_replacement,omitempty"`
+
 	// CheckpointWaitSeconds Sent with `saved`, after a flush or if the store limits its writes. During this time, send only the
 	// checkpoints of stopped handlers.
 	CheckpointWaitSeconds *float64 `json:"checkpoint_wait_seconds,omitempty"`
@@ -1599,6 +1602,9 @@ type HeartbeatRequest struct {
 	// it, a worker is never `stuck`.
 	Progress *int64 `json:"progress,omitempty"`
 
+	// Replacement The process has started through `POST /v1/replacements`. Send it in every heartbeat. The default is false.
+	Replacement *bool `json:"replacement,omitempty"`
+
 	// Subscriptions The subscriptions that the worker serves now, at most 56 KiB together. The service keeps the first of any duplicates. The default is none.
 	Subscriptions *[]string `json:"subscriptions,omitempty"`
 
@@ -1715,7 +1721,7 @@ type Loss struct {
 	// FencingToken The token of the holder's claim; 0 if the service knows of no such claim.
 	FencingToken int64 `json:"fencing_token"`
 
-	// Holder The worker that has it now. The sender's own id means a newer process under that id.
+	// Holder The worker that has it now. The sender's own id means a newer process under that id. For a replacement, it can be empty.
 	Holder       string `json:"holder"`
 	Subscription string `json:"subscription"`
 }
@@ -2012,6 +2018,9 @@ type Peer struct {
 
 	// Refusals Why its recent heartbeats, or its shutdown notification, were refused. Absent if none was.
 	Refusals *[]RefusedMessage `json:"refusals,omitempty"`
+
+	// Replacement True if the worker stands in for a lost one, and otherwise absent.
+	Replacement *bool `json:"replacement,omitempty"`
 
 	// Shutdown The worker's shutdown notification, or null.
 	Shutdown *ShutdownNotification `json:"shutdown"`
@@ -2318,6 +2327,33 @@ type Remedied struct {
 
 	// Skipped How many of the chosen ones it did not apply to.
 	Skipped int `json:"skipped"`
+}
+
+// ReplacementReply defines model for ReplacementReply.
+type ReplacementReply struct {
+	// Detail With `wait` and `exit`, the reason as a sentence.
+	Detail *string `json:"detail,omitempty"`
+
+	// Outcome `start`, `wait` or `exit`.
+	Outcome string `json:"outcome"`
+
+	// StartWithinSeconds The workload's `start_within`, which is 300 by default.
+	StartWithinSeconds float64 `json:"start_within_seconds"`
+
+	// Subscriptions With `start`, the subscriptions to run. Otherwise it is empty.
+	Subscriptions []string `json:"subscriptions"`
+}
+
+// ReplacementRequest defines model for ReplacementRequest.
+type ReplacementRequest struct {
+	// Group The group of the lost worker.
+	Group *string `json:"group,omitempty"`
+
+	// InstanceID A new id for each replacement. Two processes with one id would both get the work.
+	InstanceID string `json:"instance_id"`
+
+	// Subscriptions The subscriptions that the replacement offers to run.
+	Subscriptions []string `json:"subscriptions"`
 }
 
 // Replica defines model for Replica.
@@ -3569,7 +3605,8 @@ type ListOrphansParams struct {
 	// InstanceID Only records that this worker left.
 	InstanceID *string `form:"instance_id,omitempty" json:"instance_id,omitempty"`
 
-	// Claimable Only open, unclaimed records. `false` is the same as leaving it out.
+	// Claimable Only open, unclaimed records. `false` is the same as leaving it out. The list also has the resolved records
+	// whose work a replacement runs, because an ordinary worker can claim that work too.
 	Claimable *bool `form:"claimable,omitempty" json:"claimable,omitempty"`
 
 	// Wait With `claimable=true`, wait up to this long for a match. At the timeout, the list is empty. Write seconds
@@ -3834,6 +3871,9 @@ type CreateDirectiveJSONRequestBody = DirectiveRequest
 
 // CreatePlanJSONRequestBody defines body for CreatePlan for application/json ContentType.
 type CreatePlanJSONRequestBody = PlanRequest
+
+// RequestReplacementJSONRequestBody defines body for RequestReplacement for application/json ContentType.
+type RequestReplacementJSONRequestBody = ReplacementRequest
 
 // PostResultsJSONRequestBody defines body for PostResults for application/json ContentType.
 type PostResultsJSONRequestBody = ResultsRequest
@@ -4629,6 +4669,58 @@ type ClientInterface interface {
 	//
 	// Corresponds with POST /v1/plans/{id}/apply (the `ApplyPlan` operationId).
 	ApplyPlan(ctx context.Context, id IDPath, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// RequestReplacementWithBody Stand in for a lost worker
+	//
+	// A replacement runs the work of a lost watched worker until an ordinary worker wants it. It is safe to start one
+	// for every `orphan.detected`, however late or often that arrives. `coordsvc agent --replacement` does all of this:
+	//
+	// 1. Make up a new `instance_id`, and request all subscriptions in the event's `uncovered` at once.
+	// 2. With the outcome `wait`, repeat the request after a second. The replacement holds nothing meanwhile. With
+	//    `exit`, it is not needed. Retry a failed request, also a 404 from an older leader, for `start_within_seconds`,
+	//    and start nothing without the outcome `start`.
+	// 3. With `start`, run the `subscriptions` of the response, which may be fewer than you requested. Send heartbeats
+	//    over HTTP at once, with those subscriptions and `"replacement": true`, as often as `next_heartbeat_seconds` says.
+	// 4. When a heartbeat's response has `lost`, announce a shutdown with the intent `preemption`, stop all work, and
+	//    send `finished`. Keep reporting the subscriptions until they have stopped, because ordinary workers wait for that.
+	//
+	// The work starts as soon as its old worker has stopped if that worker crashed, failed or was preempted. After any
+	// other end, it starts only after the workload's `alert_after`, and never if the workload has `dismiss_after`.
+	//
+	// The intent with which a replacement leaves decides when the next one starts: at once after `preemption`, after
+	// `alert_after` with `health_failure` or `maintenance`, and never after `graceful`, which says that its work is done.
+	// A replacement gets no fencing token.
+	//
+	// Takes any type of body and a specified content type.
+	//
+	// Corresponds with POST /v1/replacements (the `RequestReplacement` operationId).
+	RequestReplacementWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// RequestReplacement Stand in for a lost worker
+	//
+	// A replacement runs the work of a lost watched worker until an ordinary worker wants it. It is safe to start one
+	// for every `orphan.detected`, however late or often that arrives. `coordsvc agent --replacement` does all of this:
+	//
+	// 1. Make up a new `instance_id`, and request all subscriptions in the event's `uncovered` at once.
+	// 2. With the outcome `wait`, repeat the request after a second. The replacement holds nothing meanwhile. With
+	//    `exit`, it is not needed. Retry a failed request, also a 404 from an older leader, for `start_within_seconds`,
+	//    and start nothing without the outcome `start`.
+	// 3. With `start`, run the `subscriptions` of the response, which may be fewer than you requested. Send heartbeats
+	//    over HTTP at once, with those subscriptions and `"replacement": true`, as often as `next_heartbeat_seconds` says.
+	// 4. When a heartbeat's response has `lost`, announce a shutdown with the intent `preemption`, stop all work, and
+	//    send `finished`. Keep reporting the subscriptions until they have stopped, because ordinary workers wait for that.
+	//
+	// The work starts as soon as its old worker has stopped if that worker crashed, failed or was preempted. After any
+	// other end, it starts only after the workload's `alert_after`, and never if the workload has `dismiss_after`.
+	//
+	// The intent with which a replacement leaves decides when the next one starts: at once after `preemption`, after
+	// `alert_after` with `health_failure` or `maintenance`, and never after `graceful`, which says that its work is done.
+	// A replacement gets no fencing token.
+	//
+	// Takes a body of the `application/json` content type.
+	//
+	// Corresponds with POST /v1/replacements (the `RequestReplacement` operationId).
+	RequestReplacement(ctx context.Context, body RequestReplacementJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// PostResultsWithBody Save checkpoints and the results of steps
 	//
@@ -6568,6 +6660,78 @@ func (c *Client) GetPlan(ctx context.Context, id IDPath, reqEditors ...RequestEd
 // Corresponds with POST /v1/plans/{id}/apply (the `ApplyPlan` operationId).
 func (c *Client) ApplyPlan(ctx context.Context, id IDPath, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewApplyPlanRequest(c.Server, id)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// RequestReplacementWithBody Stand in for a lost worker
+//
+// A replacement runs the work of a lost watched worker until an ordinary worker wants it. It is safe to start one
+// for every `orphan.detected`, however late or often that arrives. `coordsvc agent --replacement` does all of this:
+//
+//  1. Make up a new `instance_id`, and request all subscriptions in the event's `uncovered` at once.
+//  2. With the outcome `wait`, repeat the request after a second. The replacement holds nothing meanwhile. With
+//     `exit`, it is not needed. Retry a failed request, also a 404 from an older leader, for `start_within_seconds`,
+//     and start nothing without the outcome `start`.
+//  3. With `start`, run the `subscriptions` of the response, which may be fewer than you requested. Send heartbeats
+//     over HTTP at once, with those subscriptions and `"replacement": true`, as often as `next_heartbeat_seconds` says.
+//  4. When a heartbeat's response has `lost`, announce a shutdown with the intent `preemption`, stop all work, and
+//     send `finished`. Keep reporting the subscriptions until they have stopped, because ordinary workers wait for that.
+//
+// The work starts as soon as its old worker has stopped if that worker crashed, failed or was preempted. After any
+// other end, it starts only after the workload's `alert_after`, and never if the workload has `dismiss_after`.
+//
+// The intent with which a replacement leaves decides when the next one starts: at once after `preemption`, after
+// `alert_after` with `health_failure` or `maintenance`, and never after `graceful`, which says that its work is done.
+// A replacement gets no fencing token.
+//
+// Takes any type of body and a specified content type.
+//
+// Corresponds with POST /v1/replacements (the `RequestReplacement` operationId).
+func (c *Client) RequestReplacementWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewRequestReplacementRequestWithBody(c.Server, contentType, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// RequestReplacement Stand in for a lost worker
+//
+// A replacement runs the work of a lost watched worker until an ordinary worker wants it. It is safe to start one
+// for every `orphan.detected`, however late or often that arrives. `coordsvc agent --replacement` does all of this:
+//
+//  1. Make up a new `instance_id`, and request all subscriptions in the event's `uncovered` at once.
+//  2. With the outcome `wait`, repeat the request after a second. The replacement holds nothing meanwhile. With
+//     `exit`, it is not needed. Retry a failed request, also a 404 from an older leader, for `start_within_seconds`,
+//     and start nothing without the outcome `start`.
+//  3. With `start`, run the `subscriptions` of the response, which may be fewer than you requested. Send heartbeats
+//     over HTTP at once, with those subscriptions and `"replacement": true`, as often as `next_heartbeat_seconds` says.
+//  4. When a heartbeat's response has `lost`, announce a shutdown with the intent `preemption`, stop all work, and
+//     send `finished`. Keep reporting the subscriptions until they have stopped, because ordinary workers wait for that.
+//
+// The work starts as soon as its old worker has stopped if that worker crashed, failed or was preempted. After any
+// other end, it starts only after the workload's `alert_after`, and never if the workload has `dismiss_after`.
+//
+// The intent with which a replacement leaves decides when the next one starts: at once after `preemption`, after
+// `alert_after` with `health_failure` or `maintenance`, and never after `graceful`, which says that its work is done.
+// A replacement gets no fencing token.
+//
+// Takes a body of the `application/json` content type.
+//
+// Corresponds with POST /v1/replacements (the `RequestReplacement` operationId).
+func (c *Client) RequestReplacement(ctx context.Context, body RequestReplacementJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewRequestReplacementRequest(c.Server, body)
 	if err != nil {
 		return nil, err
 	}
@@ -10984,6 +11148,46 @@ func NewApplyPlanRequest(server string, id IDPath) (*http.Request, error) {
 	return req, nil
 }
 
+// NewRequestReplacementRequest calls the generic RequestReplacement builder with application/json body
+func NewRequestReplacementRequest(server string, body RequestReplacementJSONRequestBody) (*http.Request, error) {
+	var bodyReader io.Reader
+	buf, err := json.Marshal(body)
+	if err != nil {
+		return nil, err
+	}
+	bodyReader = bytes.NewReader(buf)
+	return NewRequestReplacementRequestWithBody(server, "application/json", bodyReader)
+}
+
+// NewRequestReplacementRequestWithBody constructs an http.Request for the RequestReplacement method, with any body, and a specified content type
+func NewRequestReplacementRequestWithBody(server string, contentType string, body io.Reader) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/replacements")
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodPost, queryURL.String(), body)
+	if err != nil {
+		return nil, err
+	}
+
+	req.Header.Add("Content-Type", contentType)
+
+	return req, nil
+}
+
 // NewPostResultsRequest calls the generic PostResults builder with application/json body
 func NewPostResultsRequest(server string, body PostResultsJSONRequestBody) (*http.Request, error) {
 	var bodyReader io.Reader
@@ -14074,6 +14278,58 @@ type ClientWithResponsesInterface interface {
 	//
 	// Corresponds with POST /v1/plans/{id}/apply (the `ApplyPlan` operationId).
 	ApplyPlanWithResponse(ctx context.Context, id IDPath, reqEditors ...RequestEditorFn) (*ApplyPlanResponse, error)
+
+	// RequestReplacementWithBodyWithResponse Stand in for a lost worker
+	//
+	// A replacement runs the work of a lost watched worker until an ordinary worker wants it. It is safe to start one
+	// for every `orphan.detected`, however late or often that arrives. `coordsvc agent --replacement` does all of this:
+	//
+	// 1. Make up a new `instance_id`, and request all subscriptions in the event's `uncovered` at once.
+	// 2. With the outcome `wait`, repeat the request after a second. The replacement holds nothing meanwhile. With
+	//    `exit`, it is not needed. Retry a failed request, also a 404 from an older leader, for `start_within_seconds`,
+	//    and start nothing without the outcome `start`.
+	// 3. With `start`, run the `subscriptions` of the response, which may be fewer than you requested. Send heartbeats
+	//    over HTTP at once, with those subscriptions and `"replacement": true`, as often as `next_heartbeat_seconds` says.
+	// 4. When a heartbeat's response has `lost`, announce a shutdown with the intent `preemption`, stop all work, and
+	//    send `finished`. Keep reporting the subscriptions until they have stopped, because ordinary workers wait for that.
+	//
+	// The work starts as soon as its old worker has stopped if that worker crashed, failed or was preempted. After any
+	// other end, it starts only after the workload's `alert_after`, and never if the workload has `dismiss_after`.
+	//
+	// The intent with which a replacement leaves decides when the next one starts: at once after `preemption`, after
+	// `alert_after` with `health_failure` or `maintenance`, and never after `graceful`, which says that its work is done.
+	// A replacement gets no fencing token.
+	//
+	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/replacements (the `RequestReplacement` operationId).
+	RequestReplacementWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*RequestReplacementResponse, error)
+
+	// RequestReplacementWithResponse Stand in for a lost worker
+	//
+	// A replacement runs the work of a lost watched worker until an ordinary worker wants it. It is safe to start one
+	// for every `orphan.detected`, however late or often that arrives. `coordsvc agent --replacement` does all of this:
+	//
+	// 1. Make up a new `instance_id`, and request all subscriptions in the event's `uncovered` at once.
+	// 2. With the outcome `wait`, repeat the request after a second. The replacement holds nothing meanwhile. With
+	//    `exit`, it is not needed. Retry a failed request, also a 404 from an older leader, for `start_within_seconds`,
+	//    and start nothing without the outcome `start`.
+	// 3. With `start`, run the `subscriptions` of the response, which may be fewer than you requested. Send heartbeats
+	//    over HTTP at once, with those subscriptions and `"replacement": true`, as often as `next_heartbeat_seconds` says.
+	// 4. When a heartbeat's response has `lost`, announce a shutdown with the intent `preemption`, stop all work, and
+	//    send `finished`. Keep reporting the subscriptions until they have stopped, because ordinary workers wait for that.
+	//
+	// The work starts as soon as its old worker has stopped if that worker crashed, failed or was preempted. After any
+	// other end, it starts only after the workload's `alert_after`, and never if the workload has `dismiss_after`.
+	//
+	// The intent with which a replacement leaves decides when the next one starts: at once after `preemption`, after
+	// `alert_after` with `health_failure` or `maintenance`, and never after `graceful`, which says that its work is done.
+	// A replacement gets no fencing token.
+	//
+	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/replacements (the `RequestReplacement` operationId).
+	RequestReplacementWithResponse(ctx context.Context, body RequestReplacementJSONRequestBody, reqEditors ...RequestEditorFn) (*RequestReplacementResponse, error)
 
 	// PostResultsWithBodyWithResponse Save checkpoints and the results of steps
 	//
@@ -20680,6 +20936,145 @@ func (r ApplyPlanResponse) StatusCode() int {
 
 // ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
 func (r ApplyPlanResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+// RequestReplacementResponse401Headers the declared response headers of an HTTP 401 response for RequestReplacement
+type RequestReplacementResponse401Headers struct {
+	WWWAuthenticate *string
+}
+
+// RequestReplacementResponse409Headers the declared response headers of an HTTP 409 response for RequestReplacement
+type RequestReplacementResponse409Headers struct {
+	RetryAfter *int
+}
+
+// RequestReplacementResponse429Headers the declared response headers of an HTTP 429 response for RequestReplacement
+type RequestReplacementResponse429Headers struct {
+	RetryAfter *int
+}
+
+// RequestReplacementResponse503Headers the declared response headers of an HTTP 503 response for RequestReplacement
+type RequestReplacementResponse503Headers struct {
+	RetryAfter *int
+}
+
+type RequestReplacementResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *ReplacementReply
+	// ApplicationProblemJSON400 the response for an HTTP 400 `application/problem+json` response
+	ApplicationProblemJSON400 *BadRequest
+	// ApplicationProblemJSON401 the response for an HTTP 401 `application/problem+json` response
+	ApplicationProblemJSON401 *Unauthorized
+	// ApplicationProblemJSON403 the response for an HTTP 403 `application/problem+json` response
+	ApplicationProblemJSON403 *Forbidden
+	// ApplicationProblemJSON409 the response for an HTTP 409 `application/problem+json` response
+	ApplicationProblemJSON409 *Conflict
+	// ApplicationProblemJSON413 the response for an HTTP 413 `application/problem+json` response
+	ApplicationProblemJSON413 *TooLarge
+	// ApplicationProblemJSON415 the response for an HTTP 415 `application/problem+json` response
+	ApplicationProblemJSON415 *UnsupportedMediaType
+	// ApplicationProblemJSON422 the response for an HTTP 422 `application/problem+json` response
+	ApplicationProblemJSON422 *Invalid
+	// ApplicationProblemJSON429 the response for an HTTP 429 `application/problem+json` response
+	ApplicationProblemJSON429 *Limited
+	// ApplicationProblemJSON500 the response for an HTTP 500 `application/problem+json` response
+	ApplicationProblemJSON500 *Internal
+	// ApplicationProblemJSON503 the response for an HTTP 503 `application/problem+json` response
+	ApplicationProblemJSON503 *Unavailable
+	// Headers401 the parsed response headers for an HTTP 401 response
+	Headers401 *RequestReplacementResponse401Headers
+	// Headers409 the parsed response headers for an HTTP 409 response
+	Headers409 *RequestReplacementResponse409Headers
+	// Headers429 the parsed response headers for an HTTP 429 response
+	Headers429 *RequestReplacementResponse429Headers
+	// Headers503 the parsed response headers for an HTTP 503 response
+	Headers503 *RequestReplacementResponse503Headers
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r RequestReplacementResponse) GetJSON200() *ReplacementReply {
+	return r.JSON200
+}
+
+// GetApplicationProblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
+func (r RequestReplacementResponse) GetApplicationProblemJSON400() *BadRequest {
+	return r.ApplicationProblemJSON400
+}
+
+// GetApplicationProblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
+func (r RequestReplacementResponse) GetApplicationProblemJSON401() *Unauthorized {
+	return r.ApplicationProblemJSON401
+}
+
+// GetApplicationProblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
+func (r RequestReplacementResponse) GetApplicationProblemJSON403() *Forbidden {
+	return r.ApplicationProblemJSON403
+}
+
+// GetApplicationProblemJSON409 returns the response for an HTTP 409 `application/problem+json` response
+func (r RequestReplacementResponse) GetApplicationProblemJSON409() *Conflict {
+	return r.ApplicationProblemJSON409
+}
+
+// GetApplicationProblemJSON413 returns the response for an HTTP 413 `application/problem+json` response
+func (r RequestReplacementResponse) GetApplicationProblemJSON413() *TooLarge {
+	return r.ApplicationProblemJSON413
+}
+
+// GetApplicationProblemJSON415 returns the response for an HTTP 415 `application/problem+json` response
+func (r RequestReplacementResponse) GetApplicationProblemJSON415() *UnsupportedMediaType {
+	return r.ApplicationProblemJSON415
+}
+
+// GetApplicationProblemJSON422 returns the response for an HTTP 422 `application/problem+json` response
+func (r RequestReplacementResponse) GetApplicationProblemJSON422() *Invalid {
+	return r.ApplicationProblemJSON422
+}
+
+// GetApplicationProblemJSON429 returns the response for an HTTP 429 `application/problem+json` response
+func (r RequestReplacementResponse) GetApplicationProblemJSON429() *Limited {
+	return r.ApplicationProblemJSON429
+}
+
+// GetApplicationProblemJSON500 returns the response for an HTTP 500 `application/problem+json` response
+func (r RequestReplacementResponse) GetApplicationProblemJSON500() *Internal {
+	return r.ApplicationProblemJSON500
+}
+
+// GetApplicationProblemJSON503 returns the response for an HTTP 503 `application/problem+json` response
+func (r RequestReplacementResponse) GetApplicationProblemJSON503() *Unavailable {
+	return r.ApplicationProblemJSON503
+}
+
+// GetBody returns the raw response body bytes
+func (r RequestReplacementResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r RequestReplacementResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r RequestReplacementResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r RequestReplacementResponse) ContentType() string {
 	if r.HTTPResponse != nil {
 		return r.HTTPResponse.Header.Get("Content-Type")
 	}
@@ -27456,6 +27851,70 @@ func (c *ClientWithResponses) ApplyPlanWithResponse(ctx context.Context, id IDPa
 		return nil, err
 	}
 	return ParseApplyPlanResponse(rsp)
+}
+
+// RequestReplacementWithBodyWithResponse Stand in for a lost worker
+//
+// A replacement runs the work of a lost watched worker until an ordinary worker wants it. It is safe to start one
+// for every `orphan.detected`, however late or often that arrives. `coordsvc agent --replacement` does all of this:
+//
+//  1. Make up a new `instance_id`, and request all subscriptions in the event's `uncovered` at once.
+//  2. With the outcome `wait`, repeat the request after a second. The replacement holds nothing meanwhile. With
+//     `exit`, it is not needed. Retry a failed request, also a 404 from an older leader, for `start_within_seconds`,
+//     and start nothing without the outcome `start`.
+//  3. With `start`, run the `subscriptions` of the response, which may be fewer than you requested. Send heartbeats
+//     over HTTP at once, with those subscriptions and `"replacement": true`, as often as `next_heartbeat_seconds` says.
+//  4. When a heartbeat's response has `lost`, announce a shutdown with the intent `preemption`, stop all work, and
+//     send `finished`. Keep reporting the subscriptions until they have stopped, because ordinary workers wait for that.
+//
+// The work starts as soon as its old worker has stopped if that worker crashed, failed or was preempted. After any
+// other end, it starts only after the workload's `alert_after`, and never if the workload has `dismiss_after`.
+//
+// The intent with which a replacement leaves decides when the next one starts: at once after `preemption`, after
+// `alert_after` with `health_failure` or `maintenance`, and never after `graceful`, which says that its work is done.
+// A replacement gets no fencing token.
+//
+// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/replacements (the `RequestReplacement` operationId).
+func (c *ClientWithResponses) RequestReplacementWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*RequestReplacementResponse, error) {
+	rsp, err := c.RequestReplacementWithBody(ctx, contentType, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseRequestReplacementResponse(rsp)
+}
+
+// RequestReplacementWithResponse Stand in for a lost worker
+//
+// A replacement runs the work of a lost watched worker until an ordinary worker wants it. It is safe to start one
+// for every `orphan.detected`, however late or often that arrives. `coordsvc agent --replacement` does all of this:
+//
+//  1. Make up a new `instance_id`, and request all subscriptions in the event's `uncovered` at once.
+//  2. With the outcome `wait`, repeat the request after a second. The replacement holds nothing meanwhile. With
+//     `exit`, it is not needed. Retry a failed request, also a 404 from an older leader, for `start_within_seconds`,
+//     and start nothing without the outcome `start`.
+//  3. With `start`, run the `subscriptions` of the response, which may be fewer than you requested. Send heartbeats
+//     over HTTP at once, with those subscriptions and `"replacement": true`, as often as `next_heartbeat_seconds` says.
+//  4. When a heartbeat's response has `lost`, announce a shutdown with the intent `preemption`, stop all work, and
+//     send `finished`. Keep reporting the subscriptions until they have stopped, because ordinary workers wait for that.
+//
+// The work starts as soon as its old worker has stopped if that worker crashed, failed or was preempted. After any
+// other end, it starts only after the workload's `alert_after`, and never if the workload has `dismiss_after`.
+//
+// The intent with which a replacement leaves decides when the next one starts: at once after `preemption`, after
+// `alert_after` with `health_failure` or `maintenance`, and never after `graceful`, which says that its work is done.
+// A replacement gets no fencing token.
+//
+// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/replacements (the `RequestReplacement` operationId).
+func (c *ClientWithResponses) RequestReplacementWithResponse(ctx context.Context, body RequestReplacementJSONRequestBody, reqEditors ...RequestEditorFn) (*RequestReplacementResponse, error) {
+	rsp, err := c.RequestReplacement(ctx, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseRequestReplacementResponse(rsp)
 }
 
 // PostResultsWithBodyWithResponse Save checkpoints and the results of steps
@@ -34367,6 +34826,145 @@ func ParseApplyPlanResponse(rsp *http.Response) (*ApplyPlanResponse, error) {
 		response.Headers429 = &headers
 	case rsp.StatusCode == 503:
 		var headers ApplyPlanResponse503Headers
+		if values := rsp.Header.Values("Retry-After"); len(values) > 0 {
+			var value int
+			if err := runtime.BindStyledParameterWithOptions("simple", "Retry-After", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RetryAfter = &value
+		}
+		response.Headers503 = &headers
+	}
+
+	return response, nil
+}
+
+// ParseRequestReplacementResponse parses an HTTP response from a RequestReplacementWithResponse call
+func ParseRequestReplacementResponse(rsp *http.Response) (*RequestReplacementResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &RequestReplacementResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest ReplacementReply
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
+		var dest BadRequest
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON400 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
+		var dest Unauthorized
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON401 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
+		var dest Forbidden
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON403 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 409:
+		var dest Conflict
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON409 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 413:
+		var dest TooLarge
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON413 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 415:
+		var dest UnsupportedMediaType
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON415 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 422:
+		var dest Invalid
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON422 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 429:
+		var dest Limited
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON429 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 500:
+		var dest Internal
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON500 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 503:
+		var dest Unavailable
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON503 = &dest
+
+	}
+
+	switch {
+	case rsp.StatusCode == 401:
+		var headers RequestReplacementResponse401Headers
+		if values := rsp.Header.Values("WWW-Authenticate"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "WWW-Authenticate", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.WWWAuthenticate = &value
+		}
+		response.Headers401 = &headers
+	case rsp.StatusCode == 409:
+		var headers RequestReplacementResponse409Headers
+		if values := rsp.Header.Values("Retry-After"); len(values) > 0 {
+			var value int
+			if err := runtime.BindStyledParameterWithOptions("simple", "Retry-After", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RetryAfter = &value
+		}
+		response.Headers409 = &headers
+	case rsp.StatusCode == 429:
+		var headers RequestReplacementResponse429Headers
+		if values := rsp.Header.Values("Retry-After"); len(values) > 0 {
+			var value int
+			if err := runtime.BindStyledParameterWithOptions("simple", "Retry-After", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RetryAfter = &value
+		}
+		response.Headers429 = &headers
+	case rsp.StatusCode == 503:
+		var headers RequestReplacementResponse503Headers
 		if values := rsp.Header.Values("Retry-After"); len(values) > 0 {
 			var value int
 			if err := runtime.BindStyledParameterWithOptions("simple", "Retry-After", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: ""}); err != nil {

@@ -46,6 +46,9 @@ type Options struct {
 	Recycle bool
 	// StopOnLost stops the child as SIGTERM does when another process has taken over one of its subscriptions.
 	StopOnLost bool
+	// Replacement runs the command only for those of Worker.Subscriptions that a lost worker has left, and only until
+	// an ordinary worker wants one of them.
+	Replacement bool
 	// Each has names and ranges. The command runs once for each of them that the service gives to this agent.
 	Each []string
 	// Every, if set, makes the command a step: it runs to its end, once in each such period.
@@ -91,6 +94,8 @@ func (o *Options) validateManaged() error {
 	switch {
 	case len(o.Each) > 0 && o.Elect != "":
 		return errors.New("--each and --elect are both set; give one of them")
+	case o.Replacement && len(o.Worker.Subscriptions) == 0:
+		return errors.New("--replacement needs --subscriptions, with the names in the event's uncovered")
 	case o.Once && o.Elect == "":
 		return errors.New("--once needs --elect")
 	case o.Once && o.Recycle:

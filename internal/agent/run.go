@@ -3,7 +3,6 @@ package agent
 import (
 	"context"
 	"errors"
-	"fmt"
 	"os"
 	"sync"
 	"syscall"
@@ -35,8 +34,10 @@ type agent struct {
 	// and killed is when the drain's time is over.
 	leaving os.Signal
 	sent    bool
-	due     *time.Timer
-	killed  *time.Timer
+	// recalled is true if the service has begun the shutdown.
+	recalled bool
+	due      *time.Timer
+	killed   *time.Timer
 }
 
 // Run starts the command, supervises it until it exits, and returns the agent's exit code. A cancelled ctx is treated
@@ -74,7 +75,6 @@ func Run(ctx context.Context, o Options) (int, error) {
 		defer at.close()
 		a.environ = append(a.environ[:len(a.environ):len(a.environ)], EnvEndpoint+"="+at.url())
 	}
-	// Validate the worker's options before starting the child, but send nothing until the child runs.
 	o.Worker.OnDrain = a.awaitChild
 	if o.StopOnLost { // the agent cannot stop a part of the child, so it stops all of it
 		o.Worker.OnClaimLost = func(_ context.Context, c client.Claim) {
@@ -83,7 +83,7 @@ func Run(ctx context.Context, o Options) (int, error) {
 			}
 		}
 	}
-	if err := a.begin(life, o.Worker); err != nil {
+	if err := a.begin(ctx, life, o.Worker); err != nil || a.child == nil {
 		return 0, err
 	}
 	var watching sync.WaitGroup
@@ -97,6 +97,9 @@ func Run(ctx context.Context, o Options) (int, error) {
 	a.announceExit()
 	stop()
 	watching.Wait()
+	if o.Replacement && a.recalled {
+		return 0, nil // a supervisor must not start it again
+	}
 	return a.end.exitCode(), nil
 }
 
@@ -104,22 +107,6 @@ func newStoppedTimer() *time.Timer {
 	t := time.NewTimer(time.Hour)
 	t.Stop()
 	return t
-}
-
-// begin starts the child and then the worker. It does not wait for the service.
-func (a *agent) begin(life context.Context, w client.Options) error {
-	if err := w.Validate(); err != nil {
-		return err
-	}
-	var err error
-	if a.child, err = startChild(&a.opts, a.environ); err != nil {
-		return fmt.Errorf("%w: %w", ErrNotStarted, err)
-	}
-	if a.worker, err = client.Start(life, w); err != nil {
-		a.child.signal(syscall.SIGKILL)
-		return errors.Join(err, fmt.Errorf("the child: %s", <-a.child.exited))
-	}
-	return nil
 }
 
 // signalLag is how long a signal may take to reach Signals after it has ended the context.
@@ -147,9 +134,10 @@ func (a *agent) supervise(ctx context.Context) {
 			if a.leaving == nil {
 				announced = a.handleSignal(syscall.SIGTERM)
 			}
-		case <-draining: // an operator asked for it
+		case <-draining: // an operator has asked for it, or a replacement hands its work back
 			draining = nil
 			if a.leaving == nil {
+				a.recalled = true
 				announced = a.handleSignal(syscall.SIGTERM)
 			}
 		case n := <-a.preemptions:
@@ -219,6 +207,9 @@ func (a *agent) sendStopSignal() {
 // awaitChild is the worker's OnDrain callback. It returns when the child has exited, with an error if the child failed.
 func (a *agent) awaitChild(context.Context, client.Departure) error {
 	<-a.ended
+	if a.child == nil {
+		return nil
+	}
 	if a.leaving != nil && a.end.signal == a.leaving { // a supervisor may have sent it before the agent did
 		return nil
 	}
@@ -244,8 +235,12 @@ func (a *agent) announceExit() {
 		}
 		a.worker.Drain(d)
 	}
+	a.awaitFinalMessage()
+}
+
+func (a *agent) awaitFinalMessage() {
 	timeout := finalMessageTimeout
-	if seen.Err != nil {
+	if a.worker.Snapshot().Err != nil {
 		timeout = finalMessageTimeoutInOutage
 	}
 	timer := time.NewTimer(timeout)

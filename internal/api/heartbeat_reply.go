@@ -59,7 +59,7 @@ func appendHeartbeatReply(dst []byte, reply *coordinator.HeartbeatReply) ([]byte
 func canUseFastEncoding(reply *coordinator.HeartbeatReply) bool {
 	orders := len(reply.Claims) + len(reply.Assignments) + len(reply.Directives) + len(reply.Lost)
 	if orders > 0 || reply.VersionFailing || reply.Receipts != nil || reply.Typos != nil ||
-		!needsNoEscaping(reply.Leader) {
+		reply.AwaitsReplacement || !needsNoEscaping(reply.Leader) {
 		return false
 	}
 	unusualGrant := func(g model.Grant) bool {
@@ -175,6 +175,9 @@ func heartbeatReply(reply *coordinator.HeartbeatReply) apigen.HeartbeatReply {
 	}
 	if reply.Typos != nil {
 		out.Warnings = new(reply.Typos)
+	}
+	if reply.AwaitsReplacement {
+		out.AwaitsReplacement = new(true)
 	}
 	if reply.VersionFailing {
 		out.VersionFailing = new(true)

@@ -99,6 +99,7 @@ func peer(p query.Peer) apigen.Peer {
 		ProgressAt:           timeOrNull(p.ProgressAt),
 		Flapping:             p.Flapping,
 		FlappingUntil:        timeOrNull(p.FlappingUntil),
+		Replacement:          orNull(p.Replacement != nil),
 		Incarnation:          orNull(p.Incarnation),
 		FirstSeen:            timeOrNull(p.FirstSeen),
 		LastSeen:             timeOrNull(p.LastSeen),

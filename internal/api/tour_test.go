@@ -31,6 +31,7 @@ func TestTourOfEveryOperation(t *testing.T) {
 	tourWorkers(h)
 	tourLifelines(h)
 	orphanID, claimID := tourTakeover(h)
+	tourReplacements(h)
 	tourAssignments(h)
 	tourPlans(h)
 	tourIntegrations(h)

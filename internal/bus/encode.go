@@ -25,6 +25,7 @@ func EncodeHeartbeat(h model.Heartbeat) []byte {
 		InFlightCount: valueIf(h.HasInFlight || h.InFlightCount != 0, h.InFlightCount),
 		Progress:      valueIf(h.HasProgress, h.Progress),
 		Transient:     h.Transient,
+		Replacement:   h.Replacement,
 	})
 }
 

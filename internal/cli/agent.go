@@ -2,6 +2,7 @@ package cli
 
 import (
 	"cmp"
+	"crypto/rand"
 	"errors"
 	"io/fs"
 	"log/slog"
@@ -11,6 +12,7 @@ import (
 	"runtime/debug"
 	"slices"
 	"strconv"
+	"strings"
 	"syscall"
 
 	"github.com/spf13/cobra"
@@ -55,10 +57,13 @@ func agentCommand(s *streams) *cobra.Command {
 announces the shutdown, forwards the signal, and gives the program --drain-timeout to finish.
 
   --subscriptions   the program chooses its own work, and the agent reports it
+  --replacement     run it for orphaned --subscriptions, until an ordinary worker is back
   --each            run the program once for each subscription that coordsvc assigns
   --each --every    run it as a periodic step, with a checkpoint
   --all             run one program for all assigned subscriptions, listed in a file
   --elect           run the program only while this agent leads an election
+
+With --subscriptions, the program gets them in COORDSVC_SUBSCRIPTIONS, separated by commas.
 
 With --each, the program gets COORDSVC_SUBSCRIPTION, COORDSVC_INDEX and COORDSVC_FENCING_TOKEN,
 which also replace {subscription}, {index} and {fencing_token} in its arguments. A subscription fails
@@ -66,9 +71,11 @@ if its name could become shell code or an option there. A step reads COORDSVC_CH
 its next checkpoint to the file in COORDSVC_CHECKPOINT_FILE. A program can report its progress to
 the URL in COORDSVC_AGENT: see docs/details/agent.md.
 
-The agent exits with the program's exit code.`,
+The agent exits with the program's exit code. A replacement exits with 0 if it is not needed or has
+handed its work back, and with 4 if it cannot reach coordsvc for the workload's start_within.`,
 		Example: `  coordsvc agent --server http://a:8080,http://b:8080 --group orders --instance-id "$HOSTNAME" \
     --subscriptions invoices,shipping --drain-timeout 30s -- ./worker --its-own-flag
+  coordsvc agent --group orders --replacement --subscriptions invoices -- ./worker
   coordsvc agent --group bots --each 'bot-{0..7}' -- ./bot --shard {index}
   coordsvc agent --group pollers --each 'tenant-{..}' --every 30s -- ./poll
   coordsvc agent --group scrapers --all 'target-{..}' --list targets.json --reload HUP -- ./scraper
@@ -82,7 +89,7 @@ The agent exits with the program's exit code.`,
 		"comma-separated URLs of the replicas [COORDSVC_SERVER] (default "+defaultServer+")")
 	flags.StringVar(&o.Worker.Group, "group", "default", "the worker's group")
 	flags.StringVar(&o.Worker.InstanceID, "instance-id", "",
-		"the worker's id (required without --each, --all or --elect)")
+		"the worker's id (required without --each, --all, --elect or --replacement, where it is a prefix)")
 	parse.ListVar(flags, &o.Each, "each",
 		"the names that this agent offers, such as 'bot-{0..7}' or 'tenant-{..}'")
 	f.registerStepsAndList(flags)
@@ -103,6 +110,8 @@ The agent exits with the program's exit code.`,
 	flags.StringVar(&o.Worker.Incarnation, "incarnation", "",
 		"a value that is new at each start; without it, the agent generates one")
 	parse.ListVar(flags, &o.Worker.Subscriptions, "subscriptions", "the program's subscriptions, comma-separated")
+	flags.BoolVar(&o.Replacement, "replacement", false,
+		"stand in for a lost worker: run only those --subscriptions that are orphans, and hand them back")
 	flags.StringArrayVar(&f.labels, "label", nil, "a label as KEY=VALUE; repeat for more")
 	flags.StringVar(&o.Worker.TokenFile, "token-file", "",
 		"a file with the access token, instead of ["+envToken+"]")
@@ -161,7 +170,7 @@ func (f *agentFlags) run(cmd *cobra.Command, s *streams, args []string) error {
 		return &exitError{exitNotFound, err}
 	case errors.Is(err, agent.ErrNotStarted):
 		return &exitError{exitNotExecutable, err}
-	case errors.Is(err, agent.ErrUnanswered):
+	case errors.Is(err, agent.ErrUnanswered), errors.Is(err, client.ErrUnconfirmed):
 		return &exitError{exitUnreachable, err}
 	case err != nil:
 		return usageError("%w", err)
@@ -183,6 +192,9 @@ func (f *agentFlags) fill(s *streams, args []string) error {
 	}
 	if o.Managed() || o.Once || o.Worker.Capacity != 0 { // a missing mode is reported later
 		o.Worker.InstanceID = cmp.Or(o.Worker.InstanceID, client.DefaultInstanceID())
+	}
+	if o.Replacement { // duplicates with the same id would all get the work
+		o.Worker.InstanceID = cmp.Or(o.Worker.InstanceID, "replacement") + "-" + strings.ToLower(rand.Text()[:8])
 	}
 	if o.Worker.InstanceID == "" {
 		return usageError("--instance-id is missing")

@@ -66,7 +66,7 @@ func peerNote(p *rest.Peer) string {
 	var notes []string
 	for note, applies := range map[string]bool{
 		"overdue": p.Overdue, "stuck": p.Stuck, "flapping": p.Flapping, "asked to drain": len(p.Directives) > 0,
-		"cordoned": p.Cordon != nil,
+		"cordoned": p.Cordon != nil, "replacement": wire.Value(p.Replacement),
 	} {
 		if applies {
 			notes = append(notes, note)

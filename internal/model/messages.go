@@ -81,6 +81,8 @@ type Heartbeat struct {
 	// Transient marks a short-lived process, such as one run of a cron job. It leaves no record and no events unless it
 	// fails.
 	Transient bool
+	// Replacement marks a process that stands in for a lost worker.
+	Replacement bool
 	// CanServe lists the names and ranges that the worker is able to run, and asks the service to assign work. It is
 	// nil for a watched worker.
 	CanServe []string

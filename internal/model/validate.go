@@ -76,6 +76,9 @@ func (l Limits) CheckHeartbeat(h *Heartbeat) error {
 	l.checkLabels(&wrong, h.Labels)
 	if h.CanServe != nil {
 		l.checkOffer(&wrong, h)
+		if h.Replacement {
+			wrong.Add("/replacement", "is set together with can_serve; coordsvc moves placed work by itself")
+		}
 	}
 	checkWork(&wrong, h.Work)
 	checkLoads(&wrong, h.Loads)

@@ -58,7 +58,7 @@ type OrphanQuery struct {
 	InstanceID   string
 	// Q matches a substring of the subscription, case-insensitively.
 	Q string
-	// Claimable keeps only the open orphans without an active claim.
+	// Claimable keeps only the open orphans without an active claim, and adds those whose work a replacement has.
 	Claimable bool
 	// Claimed keeps only the unresolved orphans with an active claim.
 	Claimed bool
@@ -185,6 +185,9 @@ func (rd *Reader) orphanListing(v *state.State, q OrphanQuery) listing[state.Orp
 	default:
 		list.of = v.Orphans(q.Group, inClass)
 	}
+	if q.Claimable && q.InstanceID == "" {
+		list.of = state.Union(list.of, replacedOrphans(v, &q))
+	}
 	if q.Q != "" && q.InstanceID == "" && list.of.Len > MaxExamined {
 		hits := maps.Collect(v.OrphansOfSubscription(q.Group, q.Q, inClass).From(""))
 		list.of = exactFirst(list.of, hits, func(_ string, o state.OrphanRef) string { return state.SortKey(o.ID) })
@@ -197,6 +200,16 @@ func (rd *Reader) orphanListing(v *state.State, q OrphanQuery) listing[state.Orp
 		}
 	}
 	return list
+}
+
+// replacedOrphans lists the work of replacements that matches a query for claimable orphans.
+func replacedOrphans(v *state.State, q *OrphanQuery) state.List[state.OrphanRef] {
+	found := maps.Collect(v.ReplacedOrphans(q.Group).From(""))
+	maps.DeleteFunc(found, func(_ string, o state.OrphanRef) bool {
+		return q.Subscription != "" && q.Subscription != o.Subscription ||
+			q.Cause != "" && q.Cause != o.Episode.CauseOf(o.Orphan)
+	})
+	return state.Sorted(found)
 }
 
 // watchedOrphans is like mostUrgentOrphans, but skips the groups that have only placed workers.

@@ -53,6 +53,8 @@ type Peer struct {
 	// Placed is true if the service chooses the peer's subscriptions.
 	Placed bool
 	Cordon *Cordon
+	// Replacement is nil for an ordinary worker.
+	Replacement *state.Replacement
 	// OverdueSince is the drain deadline that has passed. It is zero unless Overdue is true.
 	OverdueSince time.Time
 	// LastSeen is the arrival of the newest heartbeat, or zero if the peer never sent one.
@@ -119,7 +121,7 @@ func (rd *Reader) describePeer(v *state.State, r *state.Peer) Peer {
 		Group: r.Group, InstanceID: r.ID, Status: r.Status, Overdue: r.Overdue,
 		LastSeen:      model.Later(r.LastSeen, seen.LastSeen),
 		Subscriptions: r.Serves, Labels: r.Labels, Incarnation: r.Incarnation, FirstSeen: r.FirstSeen,
-		Intervals: seen.Intervals, Stuck: r.Stuck != nil, Flapping: r.Flapping,
+		Intervals: seen.Intervals, Stuck: r.Stuck != nil, Flapping: r.Flapping, Replacement: r.Replacement,
 		Placed: r.Placement != nil && !v.Workloads.Of(r.Group).WatchOnly, Cordon: DescribeCordon(v, r),
 		Capacity: rd.ownCapacityOf(r), EndUncertain: r.EndUncertain(),
 		Assigned:         v.Assignments.CountFor(r.Group, r.ID),

@@ -90,7 +90,7 @@ func versionReports(v *state.State, group, judged string, now time.Time) []Versi
 func tallyVersions(v *state.State, group string, watched bool, now time.Time) map[string]*VersionReport {
 	byName := map[string]*VersionReport{}
 	for _, p := range v.Peers.All(group) {
-		bystander := p.Placement == nil && (!watched || len(p.Serves) == 0 && p.Version() == "")
+		bystander := p.Placement == nil && (!watched || p.IsReplacement() || len(p.Serves) == 0 && p.Version() == "")
 		if bystander {
 			continue
 		}

@@ -29,4 +29,9 @@ func (s *State) registerFeatures() {
 		Name: "trust_email in the token file", Since: Later, Effect: "It does not start.",
 		Remedy: "Remove trust_email from the token file just before the rollback. That release always trusts an address.",
 	}, func(c *Credential) bool { return c.TrustsEmail })
+	addFeature(&s.Peers.Table, Feature{
+		Name: "replacements", Since: Later,
+		Effect: "It takes them for ordinary workers, so they never hand their work back.",
+		Remedy: "Start the ordinary workers, or drain the replacements.",
+	}, func(p *Peer) bool { return len(p.runsAsReplacement()) > 0 })
 }

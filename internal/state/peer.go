@@ -80,6 +80,8 @@ type Peer struct {
 	// Transient is true if the peer is a single run of a short-lived job, and nothing has gone wrong with it. See
 	// rules/peers/transient.go.
 	Transient bool `json:"transient,omitempty"`
+	// Replacement is set if the process stands in for a lost worker. It stays after the process has ended.
+	Replacement *Replacement `json:"replacement,omitempty"`
 
 	// Drains counts the drains that the peer has begun.
 	Drains uint64 `json:"drains,omitempty"`

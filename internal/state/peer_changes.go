@@ -38,7 +38,7 @@ func (d *Draft) replacePeer(name string, p *Peer) {
 	}
 	d.enqueuePlacements(name, old, p, slices.Concat(changed, orphaned, dropped), reportOnly)
 	group := cmp.Or(p, old).Group
-	if old.episodeRef().Episode != nil || p.episodeRef().Episode != nil {
+	if old.episodeRef().Episode != nil || p.episodeRef().Episode != nil || cmp.Or(p, old).IsReplacement() {
 		d.takeoverGroups = append(d.takeoverGroups, group)
 	}
 	for _, sub := range distinct(changed, orphaned) {
@@ -94,7 +94,8 @@ func (d *Draft) enqueueClaims(name string, old, p *Peer) {
 	for claim := range d.Claims.OwnedBy(group, id) {
 		d.dirtyClaims.Insert(claim)
 	}
-	for _, sub := range slices.Concat(old.served(), p.served(), old.orphaned(), p.orphaned(), old.mayRun()) {
+	left := slices.Concat(old.orphaned(), p.orphaned(), old.mayRun(), old.runsAsReplacement())
+	for _, sub := range slices.Concat(old.served(), p.served(), left) {
 		if on := Name(group, sub); d.Claims.Get(on).Active() {
 			d.dirtyClaims.Insert(on)
 		}

@@ -168,6 +168,9 @@ func (p *Peer) countConditions(keys *table.Keys) {
 	if p.OverBus && p.Status == model.StatusHealthy {
 		keys.Count(1, p.Group, overBus)
 	}
+	if p.IsReplacement() && (!p.Gone() || p.Leaving()) {
+		keys.Count(1, p.Group, replacing)
+	}
 	if n := len(p.served()); n > 0 && p.IsWatched() {
 		keys.Count(n, p.Group, openRuns)
 		keys.Count(n, p.Group, openRuns, p.Version())
@@ -204,6 +207,7 @@ const (
 	dismissed    = "dismissed"
 	choosing     = "choosing"
 	overBus      = "over bus"
+	replacing    = "replacing"
 )
 
 // The names of the counters in Peers.workerCounts.

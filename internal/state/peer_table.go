@@ -15,7 +15,7 @@ type Peers struct {
 	Table[*Peer]
 
 	// These indexes find peers by subscription name. Their key functions are in peer_keys.go.
-	byServed, byOrphan, byLeaving, byRun, byDrop table.Index
+	byServed, byOrphan, byLeaving, byRun, byDrop, byReplacement table.Index
 	// These indexes list peers by a point in time, the earliest first.
 	byDeadline, byRemovable, byDelayEnd, byFlappingEnd, byDropDue, byTransientEnd, byLostSetback table.Index
 	// byAvailable sorts the placed workers that can get work by version, and then by start time.
@@ -37,6 +37,7 @@ func newPeers() Peers {
 	t.byLeaving = addIndex(&t.Table, (*Peer).leavingKeys)
 	t.byRun = addIndex(&t.Table, (*Peer).runKeys)
 	t.byDrop = addIndex(&t.Table, (*Peer).dropKeys)
+	t.byReplacement = addIndex(&t.Table, (*Peer).replacementKeys)
 	t.byDeadline = addIndex(&t.Table, (*Peer).deadlineKeys)
 	t.byRemovable = addIndex(&t.Table, (*Peer).removableKeys)
 	t.byDelayEnd = addIndex(&t.Table, (*Peer).delayEndKeys)

@@ -63,8 +63,13 @@ func (p *Peer) Runs(sub string) bool {
 	return slices.Contains(p.Reported, sub) || slices.Contains(p.Pending, sub)
 }
 
-// Version returns the value of the peer's label "version".
-func (p *Peer) Version() string { return p.Labels[model.VersionLabel] }
+// Version returns the value of the peer's label "version". A replacement counts for no version.
+func (p *Peer) Version() string {
+	if p.IsReplacement() {
+		return ""
+	}
+	return p.Labels[model.VersionLabel]
+}
 
 // Workers counts a group's peers that take their work from the service and may still be running.
 func (t *Peers) Workers(group string) int { return t.Counter(t.workerCounts, group, living) }

@@ -30,10 +30,10 @@ func newWatchedTables() WatchedTables {
 	}
 }
 
-// HasWatchedVersion reports whether a peer counts in a watched rollout. That is false for a job, and for a worker with
-// neither a version nor work.
+// HasWatchedVersion reports whether a peer counts in a watched rollout. That is false for a job, a replacement,
+// and a worker with neither a version nor work.
 func (p *Peer) HasWatchedVersion() bool {
-	return p.MayHaveRuns() && !p.Transient && (p.Version() != "" || len(p.Serves) > 0)
+	return p.MayHaveRuns() && !p.Transient && !p.IsReplacement() && (p.Version() != "" || len(p.Serves) > 0)
 }
 
 // WorksSince returns when the oldest of a peer's watched runs began, or else when its process started.

@@ -59,7 +59,7 @@ func (p *screen) leftBehindRow(left *query.LeftBehind) views.Row {
 }
 
 // takeoverActions renders the actions for a row of orphans. It offers claims and assignments only to a group that uses
-// them.
+// them, because other workers ignore both. The page of each orphan offers an assignment in any case.
 func (p *screen) takeoverActions(left *query.LeftBehind) node {
 	o := &left.First
 	dismiss := p.actionLink("Dismiss", "dismiss",

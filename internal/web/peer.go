@@ -68,6 +68,9 @@ func (m renderTime) peerFacts(x *query.Peer) []views.Fact {
 		fact("Incarnation", name(x.Incarnation)), fact("Last progress", m.age(x.ProgressAt)),
 		fact("Flapping until", when(x.Flapping, m.clock(x.FlappingUntil))), m.cordonFact(x),
 	}
+	if x.Replacement != nil {
+		list = append(list, fact("Stands in for", name(x.Replacement.For)))
+	}
 	if hb := x.LastHeartbeat; hb != nil {
 		list = append(
 			list,

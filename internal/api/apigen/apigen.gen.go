@@ -1447,6 +1447,9 @@ type HeartbeatReply struct {
 	// Assignments This worker's assignments that it has neither acknowledged nor reported.
 	Assignments []Assignment `json:"assignments"`
 
+	// AwaitsReplacement True while a replacement may still run one of this heartbeat's subscriptions, and otherwise absent. To never overlap with it, report your subscriptions first, and start them once this key is absent.
+	AwaitsReplacement *bool `json:"awaits_replacement,omitempty"`
+
 	// CheckpointWaitSeconds Sent with `saved`, after a flush or if the store limits its writes. During this time, send only the
 	// checkpoints of stopped handlers.
 	CheckpointWaitSeconds *float64 `json:"checkpoint_wait_seconds,omitempty"`
@@ -1599,6 +1602,9 @@ type HeartbeatRequest struct {
 	// it, a worker is never `stuck`.
 	Progress *int64 `json:"progress,omitempty"`
 
+	// Replacement The process has started through `POST /v1/replacements`. Send it in every heartbeat. The default is false.
+	Replacement *bool `json:"replacement,omitempty"`
+
 	// Subscriptions The subscriptions that the worker serves now, at most 56 KiB together. The service keeps the first of any duplicates. The default is none.
 	Subscriptions *[]string `json:"subscriptions,omitempty"`
 
@@ -1715,7 +1721,7 @@ type Loss struct {
 	// FencingToken The token of the holder's claim; 0 if the service knows of no such claim.
 	FencingToken int64 `json:"fencing_token"`
 
-	// Holder The worker that has it now. The sender's own id means a newer process under that id.
+	// Holder The worker that has it now. The sender's own id means a newer process under that id. For a replacement, it can be empty.
 	Holder       string `json:"holder"`
 	Subscription string `json:"subscription"`
 }
@@ -2012,6 +2018,9 @@ type Peer struct {
 
 	// Refusals Why its recent heartbeats, or its shutdown notification, were refused. Absent if none was.
 	Refusals *[]RefusedMessage `json:"refusals,omitempty"`
+
+	// Replacement True if the worker stands in for a lost one, and otherwise absent.
+	Replacement *bool `json:"replacement,omitempty"`
 
 	// Shutdown The worker's shutdown notification, or null.
 	Shutdown *ShutdownNotification `json:"shutdown"`
@@ -2318,6 +2327,33 @@ type Remedied struct {
 
 	// Skipped How many of the chosen ones it did not apply to.
 	Skipped int `json:"skipped"`
+}
+
+// ReplacementReply defines model for ReplacementReply.
+type ReplacementReply struct {
+	// Detail With `wait` and `exit`, the reason as a sentence.
+	Detail *string `json:"detail,omitempty"`
+
+	// Outcome `start`, `wait` or `exit`.
+	Outcome string `json:"outcome"`
+
+	// StartWithinSeconds The workload's `start_within`, which is 300 by default.
+	StartWithinSeconds float64 `json:"start_within_seconds"`
+
+	// Subscriptions With `start`, the subscriptions to run. Otherwise it is empty.
+	Subscriptions []string `json:"subscriptions"`
+}
+
+// ReplacementRequest defines model for ReplacementRequest.
+type ReplacementRequest struct {
+	// Group The group of the lost worker.
+	Group *string `json:"group,omitempty"`
+
+	// InstanceID A new id for each replacement. Two processes with one id would both get the work.
+	InstanceID string `json:"instance_id"`
+
+	// Subscriptions The subscriptions that the replacement offers to run.
+	Subscriptions []string `json:"subscriptions"`
 }
 
 // Replica defines model for Replica.
@@ -3578,7 +3614,8 @@ type ListOrphansParams struct {
 	// InstanceID Only records that this worker left.
 	InstanceID *string `form:"instance_id,omitempty" json:"instance_id,omitempty"`
 
-	// Claimable Only open, unclaimed records. `false` is the same as leaving it out.
+	// Claimable Only open, unclaimed records. `false` is the same as leaving it out. The list also has the resolved records
+	// whose work a replacement runs, because an ordinary worker can claim that work too.
 	Claimable *bool `form:"claimable,omitempty" json:"claimable,omitempty"`
 
 	// Wait With `claimable=true`, wait up to this long for a match. At the timeout, the list is empty. Write seconds
@@ -3844,6 +3881,9 @@ type CreateDirectiveJSONRequestBody = DirectiveRequest
 // CreatePlanJSONRequestBody defines body for CreatePlan for application/json ContentType.
 type CreatePlanJSONRequestBody = PlanRequest
 
+// RequestReplacementJSONRequestBody defines body for RequestReplacement for application/json ContentType.
+type RequestReplacementJSONRequestBody = ReplacementRequest
+
 // PostResultsJSONRequestBody defines body for PostResults for application/json ContentType.
 type PostResultsJSONRequestBody = ResultsRequest
 
@@ -4071,6 +4111,9 @@ type ServerInterface interface {
 	// ApplyPlan Turn a plan into assignments
 	// (POST /v1/plans/{id}/apply)
 	ApplyPlan(ctx echo.Context, id IDPath) error
+	// RequestReplacement Stand in for a lost worker
+	// (POST /v1/replacements)
+	RequestReplacement(ctx echo.Context) error
 	// PostResults Save checkpoints and the results of steps
 	// (POST /v1/results)
 	PostResults(ctx echo.Context) error
@@ -5556,6 +5599,15 @@ func (w *ServerInterfaceWrapper) ApplyPlan(ctx echo.Context) error {
 	return err
 }
 
+// RequestReplacement converts echo context to params.
+func (w *ServerInterfaceWrapper) RequestReplacement(ctx echo.Context) error {
+	var err error
+
+	// Invoke the callback with all the unmarshaled arguments
+	err = w.Handler.RequestReplacement(ctx)
+	return err
+}
+
 // PostResults converts echo context to params.
 func (w *ServerInterfaceWrapper) PostResults(ctx echo.Context) error {
 	var err error
@@ -6628,6 +6680,7 @@ func RegisterHandlersWithOptions(router EchoRouter, si ServerInterface, options 
 	router.POST(options.BaseURL+"/v1/plans", wrapper.CreatePlan, options.OperationMiddlewares["createPlan"]...)
 	router.GET(options.BaseURL+"/v1/plans/:id", wrapper.GetPlan, options.OperationMiddlewares["getPlan"]...)
 	router.POST(options.BaseURL+"/v1/plans/:id/apply", wrapper.ApplyPlan, options.OperationMiddlewares["applyPlan"]...)
+	router.POST(options.BaseURL+"/v1/replacements", wrapper.RequestReplacement, options.OperationMiddlewares["requestReplacement"]...)
 	router.POST(options.BaseURL+"/v1/results", wrapper.PostResults, options.OperationMiddlewares["postResults"]...)
 	router.POST(options.BaseURL+"/v1/shutdowns", wrapper.PostShutdown, options.OperationMiddlewares["postShutdown"]...)
 	router.GET(options.BaseURL+"/v1/silences", wrapper.ListSilences, options.OperationMiddlewares["listSilences"]...)
@@ -8155,6 +8208,28 @@ func (response ApplyPlan200JSONResponse) VisitApplyPlanResponse(w http.ResponseW
 	return err
 }
 
+type RequestReplacementRequestObject struct {
+	Body *RequestReplacementJSONRequestBody
+}
+
+type RequestReplacementResponseObject interface {
+	VisitRequestReplacementResponse(w http.ResponseWriter) error
+}
+
+type RequestReplacement200JSONResponse ReplacementReply
+
+func (response RequestReplacement200JSONResponse) VisitRequestReplacementResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/json")
+	w.WriteHeader(200)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
 type PostResultsRequestObject struct {
 	Body *PostResultsJSONRequestBody
 }
@@ -9380,6 +9455,9 @@ type StrictServerInterface interface {
 	// ApplyPlan Turn a plan into assignments
 	// (POST /v1/plans/{id}/apply)
 	ApplyPlan(ctx context.Context, request ApplyPlanRequestObject) (ApplyPlanResponseObject, error)
+	// RequestReplacement Stand in for a lost worker
+	// (POST /v1/replacements)
+	RequestReplacement(ctx context.Context, request RequestReplacementRequestObject) (RequestReplacementResponseObject, error)
 	// PostResults Save checkpoints and the results of steps
 	// (POST /v1/results)
 	PostResults(ctx context.Context, request PostResultsRequestObject) (PostResultsResponseObject, error)
@@ -11191,6 +11269,52 @@ func (sh *strictHandler) ApplyPlan(ctx echo.Context, id IDPath) error {
 		return err
 	} else if validResponse, ok := response.(ApplyPlanResponseObject); ok {
 		return validResponse.VisitApplyPlanResponse(ctx.Response())
+	} else if response != nil {
+		return fmt.Errorf("unexpected response type: %T", response)
+	}
+	return nil
+}
+
+// RequestReplacement operation middleware
+func (sh *strictHandler) RequestReplacement(ctx echo.Context) error {
+	var request RequestReplacementRequestObject
+
+	var body RequestReplacementJSONRequestBody
+	var err error
+	if binder, ok := ctx.Echo().Binder.(*echo.DefaultBinder); ok {
+		// A request validator built on kin-openapi's openapi3filter with
+		// KeepValidatedValue leaves the value it validated on the body. Bind
+		// that value, matching member names exactly, so the handler receives
+		// what was validated instead of a second, case-insensitive decode.
+		// Otherwise bind only the request body, so that path and query
+		// parameters are not also bound into the body struct.
+		if vb, ok := ctx.Request().Body.(interface{ ValidatedValue() any }); !ok || runtime.BindJSONValue(vb.ValidatedValue(), &body) != nil {
+			err = binder.BindBody(ctx, &body)
+		}
+	} else {
+		// A custom binder is installed on the Echo instance; defer to it
+		// entirely, since echo.Binder does not expose body-only binding and
+		// the binder may do more than decode (for example call ctx.Validate).
+		err = ctx.Bind(&body)
+	}
+	if err != nil {
+		return err
+	}
+	request.Body = &body
+
+	handler := func(ctx echo.Context, request interface{}) (interface{}, error) {
+		return sh.ssi.RequestReplacement(ctx.Request().Context(), request.(RequestReplacementRequestObject))
+	}
+	for _, middleware := range sh.middlewares {
+		handler = middleware(handler, "RequestReplacement")
+	}
+
+	response, err := handler(ctx, request)
+
+	if err != nil {
+		return err
+	} else if validResponse, ok := response.(RequestReplacementResponseObject); ok {
+		return validResponse.VisitRequestReplacementResponse(ctx.Response())
 	} else if response != nil {
 		return fmt.Errorf("unexpected response type: %T", response)
 	}

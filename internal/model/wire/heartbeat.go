@@ -22,6 +22,7 @@ type Heartbeat struct {
 	Pending       []string          `json:"pending,omitzero"`
 	Progress      *int64            `json:"progress,omitzero"`
 	Transient     bool              `json:"transient,omitzero"`
+	Replacement   bool              `json:"replacement,omitzero"`
 	CanServe      []string          `json:"can_serve,omitzero"`
 	Capacity      int64             `json:"capacity,omitzero"`
 	Cannot        map[string]string `json:"cannot,omitempty"`
@@ -108,7 +109,7 @@ func (h *Heartbeat) ToModel(f *Fields, typos []string) model.Heartbeat {
 		InFlightCount: Value(h.InFlightCount), HasInFlight: h.InFlightCount != nil,
 		Pending: h.Pending, HasPending: h.Pending != nil,
 		Progress: Value(h.Progress), HasProgress: h.Progress != nil, Transient: h.Transient,
-		UnansweredSeconds: h.Unanswered, Prepared: h.Prepared, Loads: loads,
+		Replacement: h.Replacement, UnansweredSeconds: h.Unanswered, Prepared: h.Prepared, Loads: loads,
 		Unproved: h.Unproved, Saves: savesOf(h.Checkpoints), Flush: h.Flush, CrashCause: h.CrashCause, Typos: typos,
 	}
 }

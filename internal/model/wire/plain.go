@@ -58,6 +58,8 @@ func (p *fastDecoder) field(key []byte, hb *model.Heartbeat) {
 		hb.LoadFactor = p.float()
 	case "is_leader":
 		hb.IsLeader = p.boolean()
+	case "replacement":
+		hb.Replacement = p.boolean()
 	case "transient":
 		hb.Transient = p.boolean()
 	default:

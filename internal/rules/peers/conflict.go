@@ -15,7 +15,7 @@ func (r Rules) UpdateConflicts(d *state.Draft, group string, subs []string) {
 	for _, sub := range subs {
 		var by []string
 		if !shared {
-			by = ServingIDs(d, group, sub, "")
+			by = rivalIDs(d, group, sub)
 		}
 		name := state.Name(group, sub)
 		c := d.Conflicts.Get(name)
@@ -35,6 +35,12 @@ func (r Rules) UpdateConflicts(d *state.Draft, group string, subs []string) {
 	}
 }
 
+// rivalIDs returns the ids of the ordinary workers that serve a subscription.
+func rivalIDs(d *state.Draft, group, sub string) []string {
+	return slices.DeleteFunc(ServingIDs(d, group, sub, ""),
+		func(id string) bool { return d.Peers.LookUp(group, id).IsReplacement() })
+}
+
 // AnnounceConflicts emits subscription.conflict once two of a conflict's peers have both sent heartbeats for a whole
 // timeout. A killed process counts as healthy for a while, but it sends nothing, so it conflicts with no successor.
 func (r Rules) AnnounceConflicts(d *state.Draft) {
@@ -47,7 +53,7 @@ func (r Rules) AnnounceConflicts(d *state.Draft) {
 		d.PutConflict(&c)
 		if c.Announced {
 			d.Emit(model.EventSubscriptionConflict, model.EventData{
-				Group: c.Group, Subscription: c.Subscription, Peers: ServingIDs(d, c.Group, c.Subscription, ""),
+				Group: c.Group, Subscription: c.Subscription, Peers: rivalIDs(d, c.Group, c.Subscription),
 			})
 		}
 	}
@@ -55,7 +61,7 @@ func (r Rules) AnnounceConflicts(d *state.Draft) {
 
 // longestOverlap returns the longest time in a conflict during which two of its peers have both sent heartbeats.
 func longestOverlap(d *state.Draft, c *state.Conflict) (longest time.Duration) {
-	runners := d.Peers.Serving(c.Group, c.Subscription).First(maxRunners)
+	runners := ordinaryOwners(&d.State, c.Group, c.Subscription, maxRunners)
 	began := make(map[*state.Peer]time.Time, len(runners))
 	for _, p := range runners {
 		began[p] = model.Later(c.Since, p.FirstSeen)

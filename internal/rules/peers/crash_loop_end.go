@@ -114,7 +114,7 @@ func anyIsStable(d *state.Draft, workers []*state.Peer, version string) bool {
 func workersOf(d *state.Draft, streak *state.CrashStreak) (workers []*state.Peer) {
 	group := streak.Group
 	if streak.Subscription != state.AnyWork {
-		return d.Peers.Serving(group, streak.Subscription).First(maxRunners)
+		return ordinaryOwners(&d.State, group, streak.Subscription, maxRunners)
 	}
 	for _, version := range versionsOf(&d.State, group) {
 		workers = slices.Concat(workers, oldestWorkers(&d.State, group, version),

@@ -147,7 +147,7 @@ func stoppedBefore(old *state.Peer, n *model.Shutdown) time.Time {
 // startedDuringDrain returns the subscriptions that a draining peer reports for the first time. The peer may have
 // started them just as its shutdown began. Their next owners must wait until this peer has stopped them.
 func startedDuringDrain(old, p *state.Peer) []string {
-	if !p.Drain.FinishedAt.IsZero() {
+	if !p.Drain.FinishedAt.IsZero() || p.IsReplacement() {
 		return nil
 	}
 	// Compute how many more orphans fit into the peer's record.

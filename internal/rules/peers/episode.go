@@ -216,9 +216,9 @@ func (r Rules) makeHealthy(d *state.Draft, p *state.Peer, event model.EventType)
 	enqueueLastOfGroup(d, p.Group)
 	p.LastOfGroup = false
 	from := p.Status
+	p.Serves = servedSubscriptions(p)
 	p.Status = model.StatusHealthy
 	p.Since = d.Now.UTC()
-	p.Serves = servedSubscriptions(p)
 	p.WorkFinished = false
 	p.Overdue = false
 	p.HandsOver = false

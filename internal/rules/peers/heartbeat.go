@@ -13,7 +13,7 @@ import (
 // Unchanged reports whether a heartbeat would change nothing in the peer's record. The coordinator then answers it from
 // memory. The order of its lists means nothing, because a worker may build them from a hash map.
 func Unchanged(p *state.Peer, hb *model.Heartbeat) bool {
-	if p == nil || p.Stuck != nil || hb.OverBus && !p.OverBus {
+	if p == nil || p.Stuck != nil || hb.OverBus && !p.OverBus || hb.Replacement != p.IsReplacement() {
 		return false
 	}
 	keepsDraining := p.Status == model.StatusDraining && hasWork(hb) && p.WorksInDrain() &&
@@ -33,10 +33,10 @@ func handsOver(p *state.Peer, hb *model.Heartbeat) bool {
 // that it is still stopping.
 func servedSubscriptions(p *state.Peer) []string {
 	if len(p.Pending) == 0 {
-		return p.Reported
+		return withinGrant(p, p.Reported)
 	}
 	starting := state.Without(p.Pending, p.Serves)
-	return slices.Concat(p.Reported, state.Without(p.Pending, p.Reported, starting))
+	return withinGrant(p, slices.Concat(p.Reported, state.Without(p.Pending, p.Reported, starting)))
 }
 
 // ApplyHeartbeat applies a heartbeat to its sender's record. Pass alive = true if the peer's heartbeat timeout has not
@@ -129,6 +129,11 @@ func (r Rules) applyReport(d *state.Draft, p *state.Peer, hb *model.Heartbeat, n
 		p.Placement = r.PlacedWorkerFrom(hb)
 		p.Pending = hb.Pending
 		p.HandsOver = handsOver(p, hb)
+		if !hb.Replacement {
+			p.Replacement = nil
+		} else if p.Replacement == nil {
+			p.Replacement = &state.Replacement{}
+		}
 	}
 }
 

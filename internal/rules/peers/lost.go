@@ -8,7 +8,7 @@ import (
 // updateYieldRanks updates p.YieldRanks, which marks the subscriptions that p must give up because another peer has
 // taken them over. Pass in before the subscriptions that p served before this heartbeat.
 func (r Rules) updateYieldRanks(d *state.Draft, p *state.Peer, before []string) {
-	if r.Shared(p.Group) {
+	if r.Shared(p.Group) || p.IsReplacement() {
 		return
 	}
 	served := state.Set(before)
@@ -43,10 +43,11 @@ func mustYield(d *state.Draft, p, by *state.Peer, sub string) bool {
 }
 
 // rightfulOwner returns the healthy peer that should keep a subscription which several peers may be serving. It returns
-// nil if no healthy peer serves it. It ignores the peer whose id is except.
+// nil if no healthy peer serves it. It ignores replacements, and the peer whose id is except.
 func rightfulOwner(s *state.State, group, sub, except string) (best *state.Peer) {
 	for name := range s.Peers.ServedBy(group, sub) {
-		if p := s.Peers.Get(name); p.ID != except && (best == nil || p.YieldRanks[sub] < best.YieldRanks[sub]) {
+		p := s.Peers.Get(name)
+		if p.ID != except && !p.IsReplacement() && (best == nil || p.YieldRanks[sub] < best.YieldRanks[sub]) {
 			best = p
 			if p.YieldRanks[sub] == 0 {
 				break
@@ -56,9 +57,10 @@ func rightfulOwner(s *state.State, group, sub, except string) (best *state.Peer)
 	return best
 }
 
-// stillDraining returns the id of a draining peer other than p that may still run a subscription, or "".
+// stillDraining returns the id of an ordinary draining peer other than p that may still run a subscription, or "".
 func stillDraining(s *state.State, p *state.Peer, sub string) string {
-	if by := s.Peers.LastToLeave(p.Group, sub, model.StatusDraining); by != nil && by.ID != p.ID {
+	by := s.Peers.LastToLeave(p.Group, sub, model.StatusDraining)
+	if by != nil && by.ID != p.ID && !by.IsReplacement() {
 		return by.ID
 	}
 	return ""
@@ -85,6 +87,9 @@ func tokenOf(c *state.Claim, id string) uint64 {
 // LostSubscriptions returns the subscriptions that a worker is still running, but that another process has taken over.
 // In the usual case, where there are none, it takes constant time.
 func (r Rules) LostSubscriptions(s *state.State, p *state.Peer, hb *model.Heartbeat) (lost []model.Loss) {
+	if p.IsReplacement() && hb.Replacement {
+		return lostByReplacement(s, p, hb)
+	}
 	earlier := IsEarlierIncarnation(p, hb.Incarnation)
 	if p == nil || !earlier && !p.Gone() && len(p.YieldRanks) == 0 || r.Shared(p.Group) {
 		return nil

@@ -206,7 +206,7 @@ func reopenRollout(d *state.Draft, ended *state.Rollout, movedAt time.Time) *sta
 // recordExitInRollout adds a crash to the log of the group's rollout, or withdraws it if the process has come back.
 func recordExitInRollout(d *state.Draft, old *state.Peer, end *state.ProcessEnd) {
 	r := cmp.Or(d.CurrentRollout(old.Group), d.WatchedRollouts.Newest(old.Group))
-	if old.Transient || !r.OnNewVersion(old) {
+	if old.Transient || old.IsReplacement() || !r.OnNewVersion(old) {
 		return
 	}
 	if r.End == state.RolloutComplete && end.ShortLived && end.EndedAt.Sub(r.EndedAt) <= state.SteadyAfter {

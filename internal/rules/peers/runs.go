@@ -137,7 +137,7 @@ func firstDrainOf(d *state.Draft, p *state.Peer, started []string) (first time.T
 // queueRunChange queues a change of a worker's runs, so that the group's rollout and its crash streak by version are
 // updated.
 func queueRunChange(d *state.Draft, old, p *state.Peer, c *state.RunChange) {
-	if old != nil && old.Transient || p != nil && p.Transient {
+	if old != nil && old.Transient || p != nil && p.Transient || cmp.Or(p, old).IsReplacement() {
 		c.Started = 0
 		c.Ended = nil
 	}

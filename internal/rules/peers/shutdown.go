@@ -67,7 +67,7 @@ func (r Rules) ApplyShutdown(
 		// after one heartbeat timeout. If the notification lists nothing at all, they become orphans when the peer has
 		// finished.
 		var due time.Time
-		p.Serves = n.Subscriptions
+		p.Serves = withinGrant(old, n.Subscriptions)
 		if len(p.Serves) > 0 {
 			due = d.Now.Add(r.Timeout(p.Group))
 		}

@@ -20,6 +20,9 @@ func WhyNotComplete(s *state.State, group, version string, heard func(*state.Pee
 	for _, o := range s.OldestOrphans(group, unresolved).First(1) {
 		return fmt.Sprintf("a new owner of %s, which %s has left (%s)", o.Subscription, o.InstanceID, originalCause(o))
 	}
+	if p := s.Peers.AnyReplacement(group); p != nil {
+		return "a worker that takes over from the replacement " + p.ID
+	}
 	for _, x := range s.Placements.Select(group, state.Unserved, state.Missing).First(1) {
 		return "a worker that reports " + x.Subscription
 	}

@@ -157,6 +157,11 @@ func othersWork(s *state.State, group, version string, since time.Time) bool {
 	})
 }
 
+// allWorkRuns reports whether every subscription has an ordinary worker.
+func (j *rolloutJudge) allWorkRuns() bool {
+	return j.s.Tally(j.Group).Missing() == 0 && j.s.Peers.AnyReplacement(j.Group) == nil
+}
+
 // isRolledBack reports whether other versions have taken over all work for good. While a crashed worker may be waiting
 // for its restart, that requires a worker that has begun to work since the crash.
 func (j *rolloutJudge) isRolledBack() bool {
@@ -164,7 +169,7 @@ func (j *rolloutJudge) isRolledBack() bool {
 	if j.streak.IsOpen() {
 		since = j.streak.Last.EndedAt
 	}
-	return !j.hasWorkers() && j.s.Tally(j.Group).Missing() == 0 && othersWork(j.s, j.Group, j.Version, since)
+	return !j.hasWorkers() && j.allWorkRuns() && othersWork(j.s, j.Group, j.Version, since)
 }
 
 // isComplete reports whether all work runs stably on the new version. It waits a little after the last old worker has
@@ -174,7 +179,7 @@ func (j *rolloutJudge) isComplete() bool {
 	if j.heard == nil || othersWork(j.s, j.Group, j.Version, time.Time{}) {
 		return false
 	}
-	if j.s.Tally(j.Group).Missing() == 0 && j.runsAgain && j.crashedAt.IsZero() {
+	if j.allWorkRuns() && j.runsAgain && j.crashedAt.IsZero() {
 		return true
 	}
 	return j.now.Sub(cmp.Or(j.ReplacedAt, j.BeganAt)) >= failures.MinHealthyRun &&
@@ -193,6 +198,9 @@ func (j *rolloutJudge) describeProgress() string {
 		spelling.WithCommas(all),
 		workers,
 	)
+	if p := j.s.Peers.AnyReplacement(j.Group); p != nil {
+		text += ", while the replacement " + p.ID + " still has work"
+	}
 	switch missing := j.s.Tally(j.Group).Missing(); {
 	case missing == 1:
 		return text + ", and 1 subscription without a worker"

@@ -24,13 +24,15 @@ func (r Rules) Claim(
 	case claimant != nil && claimant.Gone():
 		return nil, false, fmt.Errorf("%w: %s is %s, and only a healthy peer can claim", model.ErrClaimantUnfit, id,
 			claimant.Status)
+	case claimant.IsReplacement():
+		return nil, false, fmt.Errorf("%w: %s is a replacement, and takes no other work", model.ErrClaimantUnfit, id)
 	case old.Active() && old.Holder == id:
 		return old, false, nil
 	case old.Active():
 		return nil, false, &model.ClaimRefusedError{Reason: model.ErrClaimTaken, Holder: old.Holder}
 	}
-	if by := peers.ServingIDs(d, k.Group, k.Subscription, ""); len(by) > 0 {
-		return nil, false, &model.ClaimRefusedError{Reason: model.ErrServed, Holder: by[0]}
+	if by := d.Peers.OrdinaryOwner(k.Group, k.Subscription); by != nil {
+		return nil, false, &model.ClaimRefusedError{Reason: model.ErrServed, Holder: by.ID}
 	}
 	if err := claimObstacle(&d.State, k); err != nil {
 		return nil, false, err
@@ -83,6 +85,7 @@ func (r Rules) Claim(
 // isReady reports whether every former owner of the subscription has stopped.
 func isReady(d *state.Draft, k model.SubscriptionKey) bool {
 	return !d.Placements.Get(state.Name(k.Group, k.Subscription)).Owned() &&
+		!d.Peers.HasReplacement(k.Group, k.Subscription) &&
 		d.Peers.LastToLeave(k.Group, k.Subscription, model.StatusDraining) == nil &&
 		d.Peers.LastToLeave(k.Group, k.Subscription, model.StatusTerminated) == nil
 }
@@ -153,7 +156,7 @@ func reconcileClaim(d *state.Draft, c *state.Claim) {
 		expireClaim(d, c)
 	case peers.Serves(holder, c.Subscription):
 		endClaim(d, c, model.ClaimDone)
-	case d.Peers.Served(c.Group, c.Subscription, ""), c.OrphanID != "" && peers.PeerWithOrphan(d, k) == nil:
+	case d.Peers.OrdinaryOwner(c.Group, c.Subscription) != nil, c.OrphanID != "" && peers.PeerWithOrphan(d, k) == nil:
 		endClaim(d, c, model.ClaimRevoked)
 	case holder != nil && !c.HeartbeatDeadline.IsZero(), !c.Ready && isReady(d, k):
 		next := *c

@@ -1,5 +1,5 @@
-// Package takeover lets workers that choose their own subscriptions take over orphans. It is frozen: it keeps working,
-// but gets no new features. New workers use the package placement.
+// Package takeover lets workers that choose their own subscriptions take over orphans: by a claim, by an
+// assignment, or as a replacement (see replacement.go). Plans are frozen, because new workers use package placement.
 //
 // These invariants hold after each ledger entry:
 //
@@ -12,10 +12,10 @@
 //
 //	from     to         when
 //	-------  ---------  -------------------------------------------------------------------
-//	(none)   active     a peer claims a subscription that no healthy peer serves
+//	(none)   active     a peer claims a subscription that no ordinary healthy peer serves
 //	active   done       its holder reports the subscription
 //	active   released   its holder releases it
-//	active   revoked    another peer serves the subscription, or its orphan is resolved
+//	active   revoked    an ordinary peer serves the subscription, or its orphan is resolved
 //	active   expired    its holder leaves, is removed, or never sends a heartbeat
 //
 // # An assignment's state

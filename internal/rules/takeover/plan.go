@@ -79,12 +79,12 @@ func (r Rules) findVacancies(
 }
 
 func canTakeOver(s *state.State, p *state.Peer) bool {
-	return p != nil && p.Status == model.StatusHealthy && p.Stuck == nil && p.Placement == nil &&
+	return p != nil && p.Status == model.StatusHealthy && p.Stuck == nil && p.Placement == nil && !p.IsReplacement() &&
 		s.Directives.Get(state.Name(p.Group, p.ID, string(model.DirectiveDrain))) == nil
 }
 
 // Candidates lists the peers of a group to which a plan may assign subscriptions. A candidate is a healthy peer that
-// picks its own subscriptions. Peers that are stuck, or have been asked to drain, are left out.
+// picks its own subscriptions. Replacements are left out, and so are peers that are stuck or have been asked to drain.
 func Candidates(s *state.State, group string) (able []model.Candidate) {
 	for _, p := range s.Peers.All(group) {
 		if !canTakeOver(s, p) {

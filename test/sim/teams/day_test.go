@@ -56,7 +56,12 @@ func playDay(t *testing.T, seed uint64) {
 	d := newDay(t, seed)
 	d.begin()
 	for range episodesPerDay {
-		d.play(oneOf(d.dice, actions()...), oneOf(d.dice, surroundings()...))
+		d.play(d.withMoreLosses(oneOf(d.dice, actions()...)), oneOf(d.dice, surroundings()...))
+	}
+	d.checkAutomation()
+	d.replacements = d.asWorkers(d.replacementRuns())
+	for _, x := range d.automation.dismissals {
+		d.unwanted = append(d.unwanted, period{x.at, x.at.Add(1)})
 	}
 	d.logging.Lock()
 	d.check()
@@ -88,20 +93,21 @@ type episode struct {
 type day struct {
 	team
 
-	t         *testing.T
-	dice      dice
-	began     time.Time
-	service   *service
-	receivers *receivers
-	chatID    string
-	running   sync.WaitGroup
+	t          *testing.T
+	dice       dice
+	began      time.Time
+	service    *service
+	receivers  *receivers
+	chatID     string
+	automation *automation
+	running    sync.WaitGroup
 
 	version int
 	slots   map[int]*worker
 	// workers has all that ever ran. unwanted has the periods in which the team wanted none.
-	workers  []*worker
-	unwanted []period
-	episodes []episode
+	workers, replacements []*worker
+	unwanted              []period
+	episodes              []episode
 	// In these periods, a version must be failing, or complete beside idle workers.
 	crashLoops, idleBlue []deploy
 
@@ -114,12 +120,16 @@ func newDay(t *testing.T, seed uint64) *day {
 	t.Helper()
 	d := &day{t: t, dice: dice{rand.New(rand.NewPCG(seed, 0))}, began: time.Now(), slots: map[int]*worker{}}
 	d.team = drawTeam(d.dice)
+	d.automation = &automation{
+		dice: dice{rand.New(rand.NewPCG(seed, 1))}, statusOf: map[string]int{}, orphaned: map[string]bool{},
+	}
+	drawAutomation(d.automation.dice, &d.team)
 	return d
 }
 
 func (d *day) begin() {
 	t := d.t
-	d.receivers = &receivers{log: d.logf}
+	d.receivers = &receivers{log: d.logf, automation: d.receive}
 	d.service = &service{
 		store: &store{records: map[string][]byte{}}, config: model.DefaultConfig(), receivers: d.receivers,
 	}
@@ -167,6 +177,13 @@ func (d *day) setUp() {
 		_, err := r.hooks.Create(ctx, webhook.Registration{URL: monitorURL, Format: "ping"})
 		return err
 	})
+	if d.Automation.On {
+		d.operate(func(ctx context.Context, r *replica) error {
+			hook, err := r.hooks.Create(ctx, webhook.Registration{URL: automationURL, EventTypes: []string{"orphan.*"}})
+			d.automation.webhookID = hook.ID
+			return err
+		})
+	}
 }
 
 // operate sends a person's request.
@@ -192,6 +209,9 @@ func (d *day) play(a action, s surrounding) {
 		e.disturbed.to = time.Now()
 		d.logf("%s is over", s.name)
 	})
+	if d.accompany(a, &disturbance) {
+		e.surrounding.routine = false
+	}
 	time.Sleep(-headStart)
 	a.play(d)
 	switch {
@@ -204,7 +224,13 @@ func (d *day) play(a action, s surrounding) {
 	}
 	endDisturbance()
 	disturbance.Wait()
+	if d.Automation.On {
+		d.awaitAutomation(&e)
+	}
 	d.repair()
+	if d.Automation.On {
+		d.endScaledDown()
+	}
 	time.Sleep(d.longestDelay() + 2*onTime)
 	e.to = time.Now()
 	e.version = d.versionName()
@@ -218,24 +244,26 @@ func (d *day) tidyUp() {
 	for _, w := range d.workers {
 		gone[w.id] = w.hasEnded()
 	}
-	for id, forget := range gone {
-		d.operate(func(ctx context.Context, r *replica) (err error) {
-			if forget {
-				err = r.RemovePeer(ctx, model.PeerKey{Group: group, InstanceID: id})
-			}
-			if errors.Is(err, model.ErrNotFound) {
-				return nil
-			}
-			return err
-		})
-	}
-	time.Sleep(onTime)
-	for limit := time.Now().Add(3 * time.Minute); len(d.receivers.openAt(time.Now())) > 0; time.Sleep(time.Second) {
-		if time.Now().After(limit) {
-			d.t.Errorf("all work runs, but at %s the chat still shows %v", d.clock(limit), d.receivers.openAt(limit))
-			return
+	for id, ended := range gone {
+		if ended {
+			d.forget(id)
 		}
 	}
+	time.Sleep(onTime)
+	if !eventually(3*time.Minute, func() bool { return len(d.receivers.openAt(time.Now())) == 0 }) {
+		now := time.Now()
+		d.t.Errorf("all work runs, but at %s the chat still shows %v", d.clock(now), d.receivers.openAt(now))
+	}
+}
+
+func (d *day) forget(id string) {
+	d.operate(func(ctx context.Context, r *replica) error {
+		err := r.RemovePeer(ctx, model.PeerKey{Group: group, InstanceID: id})
+		if errors.Is(err, model.ErrNotFound) {
+			return nil
+		}
+		return err
+	})
 }
 
 // workersIn returns the workers that were alive in a period.

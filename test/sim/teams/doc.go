@@ -5,8 +5,12 @@
 // replicas run with the real elector, writer and webhook sender, on a store whose delay can be set.
 //
 // The checker compares what really ran with what a chat and a ping monitor have received: see check_test.go. What
-// coordsvc cannot know is in one table, in excuses_test.go. Only verdicts_test.go reads from the service, to compare
+// coordsvc cannot know is in one table, in excuses_test.go. verdicts_test.go also reads from the service, to compare
 // the verdicts on rollouts with each other and with what was deployed.
+//
+// Some teams start a replacement for every orphan.detected, with a receiver that fails at times. For them,
+// automation_check_test.go demands that the receiver learns the truth, and that no work runs twice, too early or after
+// its dismissal.
 //
 // TEAM_SEEDS and TEAM_START choose how many seeds run, and the first. A failure prints its seed and what happened, and
 // with TEAM_STORY=yes and -v, each seed does. A seed fixes the team and its episodes, but not the order in which

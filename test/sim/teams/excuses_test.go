@@ -89,7 +89,7 @@ func excuses() []excuse {
 // allCrashed is also true for workers that have stopped in order, but without a word.
 func allCrashed(workers []*worker) bool {
 	return !slices.ContainsFunc(workers, func(w *worker) bool {
-		return !w.crashed && (w.Announces || w.Finishes) || !w.worksFrom.Before(w.workedUntil)
+		return !w.crashed && (w.Announces || w.Finishes || w.isReplacement) || !w.worksFrom.Before(w.workedUntil)
 	})
 }
 

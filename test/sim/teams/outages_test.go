@@ -22,16 +22,17 @@ type outage struct {
 
 // outages returns those of each slot, or of the one queue, and those of the whole group.
 func (d *day) outages() []outage {
-	all := d.gapsIn("the group", d.workers, func(w *worker) period { return w.alive })
+	workers := slices.Concat(d.workers, d.replacements)
+	all := d.gapsIn("the group", workers, func(w *worker) period { return w.alive })
 	for i := range all {
 		all[i].ofGroup = true
 	}
 	works := func(w *worker) period { return period{w.worksFrom, w.workedUntil} }
 	if d.Naming == oneQueue {
-		return append(all, d.gapsIn("the queue", d.workers, works)...)
+		return append(all, d.gapsIn("the queue", workers, works)...)
 	}
 	for slot := range d.Size {
-		inSlot := slices.DeleteFunc(slices.Clone(d.workers), func(w *worker) bool { return w.slot != slot })
+		inSlot := slices.DeleteFunc(slices.Clone(workers), func(w *worker) bool { return w.slot != slot })
 		all = append(all, d.gapsIn(fmt.Sprint("slot ", slot), inSlot, works)...)
 	}
 	return all

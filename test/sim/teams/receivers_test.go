@@ -41,9 +41,10 @@ func saysWorkIsDown(alarm string) bool {
 	return alarm == string(model.EventSubscriptionUnserved) || alarm == string(model.EventSubscriptionOrphaned)
 }
 
-// receivers are a chat and a ping monitor.
+// receivers are a chat, a ping monitor and an automation.
 type receivers struct {
-	log func(format string, args ...any)
+	log        func(format string, args ...any)
+	automation func(*http.Request) (status int, err error)
 
 	mu sync.Mutex
 	// chatStatus is the chat's response, or 0 while it works.
@@ -73,6 +74,9 @@ func (r *receivers) RoundTrip(req *http.Request) (*http.Response, error) {
 }
 
 func (r *receivers) take(req *http.Request) (status int, err error) {
+	if strings.HasPrefix(req.URL.String(), automationURL) {
+		return r.automation(req)
+	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if req.URL.String() == monitorURL {
@@ -114,6 +118,13 @@ func (r *receivers) knowsWorkIsDown(t time.Time) bool {
 		}
 	}
 	return false
+}
+
+// knewWorkIsDown reports whether the chat has shown such an alarm at any time in a period.
+func (r *receivers) knewWorkIsDown(p period) bool {
+	return r.knowsWorkIsDown(p.from) || slices.ContainsFunc(r.all(), func(m message) bool {
+		return p.contains(m.at) && m.fires() && saysWorkIsDown(m.alarm())
+	})
 }
 
 // longestSilence returns the longest time without a ping in a period.

@@ -14,7 +14,9 @@ type action struct {
 	clean bool
 	// shrinks is true if subscriptions go away on purpose, and overlaps if old and new workers run side by side.
 	shrinks, overlaps, emptiesGroup bool
-	play                            func(*day)
+	// loops is true for a crash loop, and losesWorkers if workers are killed for good.
+	loops, losesWorkers bool
+	play                func(*day)
 }
 
 func actions() []action {
@@ -26,12 +28,12 @@ func actions() []action {
 		{name: "the same version again", clean: true, play: (*day).redeploy},
 		{name: "a canary", clean: true, play: (*day).promoteCanary},
 		{name: "a blue/green deploy", clean: true, play: (*day).switchToGreen},
-		{name: "a version that keeps crashing", play: (*day).deployBadVersion},
+		{name: "a version that keeps crashing", loops: true, play: (*day).deployBadVersion},
 		{name: "an autoscaler", clean: true, shrinks: true, play: (*day).autoscale},
 		{name: "scaling to zero", clean: true, shrinks: true, emptiesGroup: true, play: (*day).scaleToZero},
 		{name: "a deploy that fails after quieting", play: (*day).quietAndFail},
 		{name: "a deploy that stops halfway", play: (*day).stopHalfway},
-		{name: "a lost node", play: (*day).loseNode},
+		{name: "a lost node", losesWorkers: true, play: (*day).loseNode},
 		{name: "crashes and restarts", play: (*day).crashRepeatedly},
 	}
 }

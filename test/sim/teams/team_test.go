@@ -47,6 +47,8 @@ type team struct {
 	// With SetsUpItself, Shared and Timeout are in the workload instead of the service's file.
 	Declared, Shared, SetsUpItself    bool
 	Timeout, AlertAfter, DismissAfter time.Duration
+
+	Automation automationHabits
 }
 
 // dice draws the choices of one seed.

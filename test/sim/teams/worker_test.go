@@ -1,12 +1,14 @@
 package teams
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
 	"sync"
 	"time"
 
+	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/elector"
 	"github.com/coordsvc/coordsvc/internal/model"
 )
@@ -32,6 +34,30 @@ type worker struct {
 	// noticeArrived is true once the service knows of an orderly shutdown, and finished after a final notification.
 	noticeArrived, finished bool
 	crashed, standsBy       bool
+	isReplacement           bool
+	contact
+}
+
+// contact is what a worker knows of the responses to its heartbeats.
+type contact struct {
+	// heardAt is when its last accepted heartbeat was sent. reportedAt is when the first with its work was accepted.
+	heardAt, reportedAt time.Time
+	// launchedAt is when the agent has started the program, and awaitedAt when it was last told to wait. With
+	// startedUnheard, it has given up on coordsvc.
+	launchedAt, awaitedAt time.Time
+	startedUnheard        bool
+	// lostTo has the holders that a response has named in lost.
+	lostTo []string
+}
+
+func (w *worker) has(name string) bool { return slices.Contains(w.names, name) }
+
+// startedAt is when its program began. The agent reports the work before that.
+func (w *worker) startedAt() time.Time {
+	if w.Automation.UnderAgent {
+		return cmp.Or(w.launchedAt, never)
+	}
+	return w.worksFrom
 }
 
 func (d *day) namesOf(slot int, id string) []string {
@@ -66,26 +92,64 @@ func (d *day) launch(slot int, boot time.Duration) *worker {
 	ctx, exit := context.WithCancel(d.t.Context())
 	w.exit = exit
 	d.running.Go(func() {
-		for ; ctx.Err() == nil; elector.Sleep(ctx, d.Timeout/3) {
-			w.beat(ctx)
+		for ctx.Err() == nil {
+			elector.Sleep(ctx, w.beat(ctx))
 		}
 	})
 	return w
 }
 
-func (w *worker) beat(ctx context.Context) {
+// beat sends a heartbeat, and returns the pause before the next. A worker keeps working whatever happens to coordsvc.
+func (w *worker) beat(ctx context.Context) time.Duration {
 	hb, sends := w.heartbeat()
 	if !sends {
-		return
+		return w.Timeout / 3
 	}
-	// A worker keeps working whatever happens to coordsvc.
-	_ = w.service.request(ctx, w.OverBus, func(ctx context.Context, r *replica) (err error) {
+	sentAt := time.Now()
+	var reply coordinator.HeartbeatReply
+	err := w.service.request(ctx, w.OverBus, func(ctx context.Context, r *replica) (err error) {
 		if w.OverBus {
 			return r.ReceiveHeartbeat(ctx, hb)
 		}
-		_, err = r.Heartbeat(ctx, hb)
+		reply, err = r.Heartbeat(ctx, hb)
 		return err
 	})
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if err == nil {
+		w.heardAt = sentAt
+	}
+	for _, loss := range reply.Lost {
+		w.lostTo = append(w.lostTo, loss.Holder)
+	}
+	if len(hb.Subscriptions) > 0 && w.launchedAt.IsZero() {
+		w.decideLaunch(sentAt, reply.AwaitsReplacement, err)
+	}
+	if len(hb.Subscriptions) > 0 && err == nil {
+		w.reportedAt = cmp.Or(w.reportedAt, time.Now())
+	}
+	if w.Automation.UnderAgent && reply.AwaitsReplacement {
+		return reply.NextHeartbeat
+	}
+	return w.Timeout / 3
+}
+
+// decideLaunch starts the program as the agent would after a heartbeat.
+func (w *worker) decideLaunch(sentAt time.Time, awaits bool, err error) {
+	giveUpAt := sentAt.Add(time.Second)
+	if !w.awaitedAt.IsZero() {
+		giveUpAt = w.awaitedAt.Add(w.Timeout + w.DrainTimeout)
+	}
+	switch {
+	case time.Now().After(giveUpAt), err != nil && w.awaitedAt.IsZero():
+		w.launchedAt = model.Earlier(giveUpAt, time.Now())
+		w.startedUnheard = true
+	case err != nil:
+	case awaits:
+		w.awaitedAt = sentAt
+	default:
+		w.launchedAt = time.Now()
+	}
 }
 
 func (w *worker) heartbeat() (hb model.Heartbeat, sends bool) {

@@ -1,0 +1,78 @@
+package peers
+
+import (
+	"slices"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+// A replacement stands in for a lost watched worker until an ordinary worker wants the work. Package takeover decides
+// when one may start. From then on it is a watched worker, with these differences:
+//
+//   - It serves only what it was granted. Anything else that it reports is lost, and never becomes its orphan.
+//   - It loses a subscription as soon as an ordinary worker reports, claims or offers it.
+//   - It makes no ordinary worker yield, and is in no conflict.
+//   - It has no version, and neither its crashes nor its stability count in a crash streak.
+
+// StartReplacement records a replacement as a healthy peer that serves the given subscriptions. It returns ErrLimit if
+// there is no room for a new peer.
+func (r Rules) StartReplacement(d *state.Draft, k model.PeerKey, subs []string, as state.Replacement) error {
+	if err := r.admit(d, k.Group); err != nil {
+		return err
+	}
+	r.makeHealthy(d, &state.Peer{
+		Group: k.Group, ID: k.InstanceID, FirstSeen: d.Now, LastSeen: d.Now.UTC(),
+		Replacement: &as, Reported: subs, Serves: subs,
+	}, model.EventPeerJoined)
+	return nil
+}
+
+// withinGrant returns those of the subscriptions that a peer may serve, which are all unless it is a replacement. A
+// replacement keeps what it has, and gets back what it has left unless another worker or a person has ended that.
+func withinGrant(p *state.Peer, subs []string) []string {
+	if !p.IsReplacement() {
+		return subs
+	}
+	granted := state.Set(p.Dropped())
+	if !p.Gone() {
+		granted = state.Set(p.Dropped(), p.Serves)
+	}
+	for o := range p.Episode.Open() {
+		granted[o.Subscription] = true
+	}
+	return slices.DeleteFunc(slices.Clone(subs), func(sub string) bool { return !granted[sub] })
+}
+
+// lostByReplacement returns the subscriptions of a heartbeat that a replacement must stop.
+func lostByReplacement(s *state.State, p *state.Peer, hb *model.Heartbeat) (lost []model.Loss) {
+	serves := state.Set(p.Serves)
+	for _, sub := range hb.Subscriptions {
+		c := s.Claims.Get(state.Name(p.Group, sub))
+		switch by := s.Peers.OrdinaryOwner(p.Group, sub); {
+		case by != nil:
+			lost = append(lost, model.Loss{Subscription: sub, Holder: by.ID, FencingToken: tokenOf(c, by.ID)})
+		case c.Active():
+			lost = append(lost, model.Loss{Subscription: sub, Holder: c.Holder, FencingToken: tokenOf(c, c.Holder)})
+		case !serves[sub], IsOffered(s, p.Group, sub):
+			lost = append(lost, model.Loss{Subscription: sub})
+		}
+	}
+	return lost
+}
+
+// IsOffered reports whether the service could place a subscription on a worker.
+func IsOffered(s *state.State, group, sub string) bool {
+	return s.AnyOffer(group, sub) && !s.Workloads.Of(group).WatchOnly
+}
+
+// AwaitsReplacement reports whether a replacement may be working on a subscription that an ordinary worker reports.
+func AwaitsReplacement(s *state.State, hb *model.Heartbeat) bool {
+	return !hb.Replacement && s.Peers.AnyReplacement(hb.Group) != nil &&
+		slices.ContainsFunc(hb.Subscriptions, func(sub string) bool { return s.Peers.HasReplacement(hb.Group, sub) })
+}
+
+// ordinaryOwners returns up to limit healthy peers that serve a subscription, without the replacements.
+func ordinaryOwners(s *state.State, group, sub string, limit int) []*state.Peer {
+	return slices.DeleteFunc(s.Peers.Serving(group, sub).First(limit), (*state.Peer).IsReplacement)
+}

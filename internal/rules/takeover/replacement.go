@@ -1,0 +1,131 @@
+package takeover
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/rules/peers"
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+// A replacement asks for all of its subscriptions at once, and gets nothing until all that need it may start. So
+// duplicates cannot split the work, and one that dies while it waits blocks nobody. It gets no fencing token, because a
+// token would lock out the ordinary worker that returns with the token 0. The first row that applies wins:
+//
+//	the subscription's former worker                                       a replacement starts
+//	---------------------------------------------------------------------  ------------------------------
+//	left no open orphan, or the work is placed, paused or claimed          never
+//	was a replacement whose program has ended by itself (graceful)         never
+//	was a replacement that failed, or the second in a row to crash early   after the alarm
+//	crashed, failed or was preempted, as a replacement that hands back is  as soon as it has stopped
+//	left in order or dropped the work, in a group with dismiss_after       never
+//	left in order or dropped the work                                      after the alarm
+
+// afterAlarm is how long a replacement waits beyond alert_after, so that the alarm is sent before its cause ends.
+const afterAlarm = 2 * time.Second
+
+// Replace lets a replacement start, if decideReplacement does. Repeating the call returns the same subscriptions.
+func (r Rules) Replace(d *state.Draft, k model.PeerKey, subs []string) (model.ReplacementDecision, error) {
+	decision, err := decideReplacement(d, k, subs)
+	if err != nil || decision.Outcome != model.ReplacementStarts || d.Peers.Get(state.PeerName(k)) != nil {
+		return decision, err
+	}
+	former := d.Peers.OrphanOwner(k.Group, decision.Subscriptions[0])
+	as := state.Replacement{For: former.ID, Number: d.Number}
+	if former.IsReplacement() {
+		as.For = former.Replacement.For
+		as.AfterFailure = former.AnnouncedFailure() || crashedEarly(former)
+	}
+	return decision, r.peers().StartReplacement(d, k, decision.Subscriptions, as)
+}
+
+// decideReplacement says what a replacement should do about some subscriptions. It changes nothing.
+func decideReplacement(d *state.Draft, k model.PeerKey, subs []string) (model.ReplacementDecision, error) {
+	switch p := d.Peers.Get(state.PeerName(k)); {
+	case p == nil:
+	case !p.IsReplacement():
+		return model.ReplacementDecision{}, fmt.Errorf(
+			"%w: %s is the id of an ordinary worker; give each replacement a new id", model.ErrClaimantUnfit, p.ID)
+	case p.Gone(), len(p.Serves) == 0: // its timeout has caused a new orphan.detected
+		return notNeeded("its earlier grant has ended"), nil
+	default:
+		return model.ReplacementDecision{Outcome: model.ReplacementStarts, Subscriptions: p.Serves}, nil
+	}
+	var granted []string
+	var refusal model.ReplacementDecision
+	for _, sub := range subs {
+		one := decideSubscription(d, model.SubscriptionKey{Group: k.Group, Subscription: sub})
+		one.Detail = sub + " " + one.Detail
+		switch one.Outcome {
+		case model.ReplacementWaits:
+			return one, nil
+		case model.ReplacementStarts:
+			granted = append(granted, sub)
+		case model.ReplacementNotNeeded:
+			if refusal.Outcome == "" {
+				refusal = one
+			}
+		}
+	}
+	if granted == nil {
+		return refusal, nil
+	}
+	return model.ReplacementDecision{Outcome: model.ReplacementStarts, Subscriptions: granted}, nil
+}
+
+func notNeeded(why string) model.ReplacementDecision {
+	return model.ReplacementDecision{Outcome: model.ReplacementNotNeeded, Detail: why}
+}
+
+func mustWait(why string) model.ReplacementDecision {
+	return model.ReplacementDecision{Outcome: model.ReplacementWaits, Detail: why}
+}
+
+// decideSubscription applies the table above. The detail continues a sentence that begins with the subscription's name.
+func decideSubscription(d *state.Draft, k model.SubscriptionKey) model.ReplacementDecision {
+	former := peers.PeerWithOrphan(d, k)
+	// An orphan is resolved only at the end of the entry in which another worker gets its work.
+	if by := peers.ServingIDs(d, k.Group, k.Subscription, ""); len(by) > 0 {
+		return notNeeded("runs on " + by[0])
+	}
+	if former == nil || former.Episode.Find(k.Subscription).State != model.OrphanOpen {
+		return notNeeded("is not an open orphan of the group " + k.Group)
+	}
+	o := former.RefTo(former.Episode.Find(k.Subscription))
+	settings := d.Workloads.Of(k.Group)
+	lost := !o.Dropped && (former.TimedOut() || former.AnnouncedFailure() || leftWith(former, model.IntentPreemption))
+	failedReplacement := former.IsReplacement() &&
+		(former.AnnouncedFailure() || former.Replacement.AfterFailure && crashedEarly(former))
+	switch claim := d.Claims.Get(state.Name(k.Group, k.Subscription)); {
+	case claim.Active():
+		return notNeeded("is claimed by " + claim.Holder)
+	case !former.IsWatched(), peers.IsOffered(&d.State, k.Group, k.Subscription), claimObstacle(&d.State, k) != nil:
+		return notNeeded("is placed by coordsvc, or paused")
+	case former.IsReplacement() && !lost && leftWith(former, model.IntentGraceful):
+		return notNeeded("had a replacement whose program has finished")
+	case !lost && settings.DismissAfter > 0:
+		return notNeeded("was left in order, and the workload has dismiss_after")
+	case !isReady(d, k):
+		return mustWait("may still run on its former worker")
+	case (!lost || failedReplacement) && d.Now.Before(alarmTime(d, o).Add(afterAlarm)):
+		return mustWait(fmt.Sprintf("is left to an ordinary worker for alert_after (%s)", settings.AlertAfter))
+	case d.Now.Before(d.QuietUntil), former.OverBus && d.BusOutages.Current() != nil:
+		return mustWait("may have a worker that has not reached coordsvc since an outage")
+	}
+	return model.ReplacementDecision{Outcome: model.ReplacementStarts}
+}
+
+func alarmTime(d *state.Draft, o state.OrphanRef) time.Time {
+	return model.Later(o.StoppedAt().Add(d.Workloads.Of(o.Group).AlertAfter), d.QuietUntil)
+}
+
+func leftWith(p *state.Peer, intent model.Intent) bool {
+	return p.Drain != nil && p.Drain.Intent == intent
+}
+
+// crashedEarly reports whether a process has timed out within its first minute, as one does that keeps running out of
+// memory. If each were replaced at once, the work would never be orphaned for long enough to raise an alarm.
+func crashedEarly(p *state.Peer) bool {
+	return p.TimedOut() && p.LastSeen.Sub(p.FirstSeen) < state.SteadyAfter
+}
