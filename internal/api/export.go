@@ -138,18 +138,7 @@ func exportedPause(p *state.Pause) (reason *string, until *time.Time) {
 }
 
 func workloadRequest(w *model.Workload) *apigen.WorkloadRequest {
-	return &apigen.WorkloadRequest{
-		Subscriptions: orEmpty(w.Subscriptions), Place: new(!w.WatchOnly), LogsURL: orNull(w.LogsURL),
-		AlertAfterSeconds: new(w.AlertAfter.Seconds()), StartWithinSeconds: new(w.StartWithin.Seconds()),
-		ReturnWithinSeconds:     unlessZero(w.ReturnWithin.Seconds()),
-		ReportWithinSeconds:     unlessZero(w.ReportWithin.Seconds()),
-		KeepRemovedSeconds:      unlessZero(w.KeepRemoved.Seconds()),
-		DismissAfterSeconds:     unlessZero(w.DismissAfter.Seconds()),
-		SharedSubscriptions:     orNull(w.Shared),
-		HeartbeatTimeoutSeconds: optional(w.HeartbeatTimeout, time.Duration.Seconds),
-		StuckAfterSeconds:       optional(w.StuckAfter, time.Duration.Seconds),
-		WhenCutOff:              new(apigen.WhenCutOff(model.WhenCutOff(w.StopWhenCutOff))),
-	}
+	return new(withSettings(apigen.WorkloadRequest{Subscriptions: orEmpty(w.Subscriptions)}, w))
 }
 
 func exportedBody(e state.ExportedSubscription) apigen.ExportedSubscription {

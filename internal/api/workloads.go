@@ -3,7 +3,6 @@ package api
 import (
 	"cmp"
 	"context"
-	"strings"
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/api/apigen"
@@ -22,9 +21,7 @@ func (h *handlers) PutWorkload(
 	w := model.DefaultWorkload(r.Group)
 	var wrong wire.Fields
 	wrong.Require("/subscriptions", b.Subscriptions != nil)
-	if b.WhenCutOff != nil && !b.WhenCutOff.Valid() {
-		wrong.Add("/when_cut_off", "must be continue or stop")
-	}
+	readSettings(*b, &w, &wrong)
 	opts := coordinator.DeclareOptions{DryRun: wire.Value(r.Params.DryRun)}
 	if text := b.IfUpdatedAt; text != nil {
 		opts.IfUpdatedAt = new(time.Time)
@@ -35,22 +32,7 @@ func (h *handlers) PutWorkload(
 	if err := wrong.Err(); err != nil {
 		return nil, err
 	}
-	given := func(seconds *float64, otherwise time.Duration) time.Duration {
-		return *cmp.Or(optional(seconds, duration), &otherwise)
-	}
 	w.Subscriptions = b.Subscriptions
-	w.WatchOnly = b.Place != nil && !*b.Place
-	w.AlertAfter = given(b.AlertAfterSeconds, w.AlertAfter)
-	w.StartWithin = given(b.StartWithinSeconds, w.StartWithin)
-	w.ReturnWithin = given(b.ReturnWithinSeconds, 0)
-	w.ReportWithin = given(b.ReportWithinSeconds, 0)
-	w.KeepRemoved = given(b.KeepRemovedSeconds, 0)
-	w.DismissAfter = given(b.DismissAfterSeconds, 0)
-	w.Shared = wire.Value(b.SharedSubscriptions)
-	w.HeartbeatTimeout = optional(b.HeartbeatTimeoutSeconds, duration)
-	w.StuckAfter = optional(b.StuckAfterSeconds, duration)
-	w.StopWhenCutOff = wire.Value(b.WhenCutOff) == apigen.CutOffStop
-	w.LogsURL = strings.TrimSpace(wire.Value(b.LogsURL))
 	change, err := h.service.Declare(ctx, w, opts)
 	out := workload(&change.Workload)
 	out.Changes = &apigen.WorkloadChanges{
@@ -103,20 +85,11 @@ func workload(w *query.Workload) apigen.Workload {
 	if len(w.Warnings) > 0 {
 		warnings = &w.Warnings
 	}
-	return apigen.Workload{
-		Warnings: warnings,
-		Group:    w.Group, Subscriptions: orEmpty(w.Subscriptions), Place: !w.WatchOnly,
-		AlertAfterSeconds: w.AlertAfter.Seconds(), StartWithinSeconds: w.StartWithin.Seconds(),
-		ReturnWithinSeconds: w.ReturnWithin.Seconds(), ReportWithinSeconds: new(w.ReportWithin.Seconds()),
-		KeepRemovedSeconds:      unlessZero(w.KeepRemoved.Seconds()),
-		DismissAfterSeconds:     unlessZero(w.DismissAfter.Seconds()),
-		SharedSubscriptions:     orNull(w.Shared),
-		HeartbeatTimeoutSeconds: optional(w.HeartbeatTimeout, time.Duration.Seconds),
-		StuckAfterSeconds:       optional(w.StuckAfter, time.Duration.Seconds),
-		WhenCutOff:              apigen.WhenCutOff(model.WhenCutOff(w.StopWhenCutOff)),
-		UpdatedAt:               timeOrNull(w.UpdatedAt), Counts: workloadCounts(w.Counts),
-		Capacity: capacity(w.Capacity), Health: groupHealth(&w.Health), LogsURL: orNull(w.LogsURL),
-	}
+	return withSettings(apigen.Workload{
+		Warnings: warnings, Group: w.Group, Subscriptions: orEmpty(w.Subscriptions),
+		UpdatedAt: timeOrNull(w.UpdatedAt), Counts: workloadCounts(w.Counts),
+		Capacity: capacity(w.Capacity), Health: groupHealth(&w.Health),
+	}, w.Settings())
 }
 
 func workloadCounts(c query.Counts) apigen.WorkloadCounts {

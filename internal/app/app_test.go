@@ -20,6 +20,7 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/coordsvc/coordsvc/internal/app"
+	"github.com/coordsvc/coordsvc/internal/model"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -58,7 +59,7 @@ func options(t *testing.T) app.Options {
 	t.Helper()
 	o := app.Defaults()
 	o.Listen, o.DataDir = "127.0.0.1:0", t.TempDir()
-	o.HeartbeatTimeout = time.Hour
+	o.HeartbeatTimeout = new(time.Hour)
 	return o
 }
 
@@ -175,7 +176,8 @@ func TestRun_MetricsShowWhatTheServiceDoes(t *testing.T) {
 func TestRun_GroupsHaveTheirOwnTimeout(t *testing.T) {
 	o := options(t)
 	o.Groups = map[string]app.GroupOptions{
-		"fast": {HeartbeatTimeout: time.Second}, "shared": {SharedSubscriptions: new(true)},
+		"fast":   {Overrides: model.Overrides{HeartbeatTimeout: new(time.Second)}},
+		"shared": {Overrides: model.Overrides{Shared: new(true)}},
 	}
 	s := start(t, o)
 	_, fast := s.call(http.MethodPost, "/v1/heartbeats", map[string]any{"instance_id": "w1", "group": "fast"})
@@ -332,7 +334,7 @@ func TestRun_AStopBeforeTheStartIsNoFailure(t *testing.T) {
 
 func TestRun_BadOptionsStopTheStart(t *testing.T) {
 	o := options(t)
-	o.HeartbeatTimeout = 0
+	o.HeartbeatTimeout = new(time.Duration(0))
 	var invalid *app.InvalidOptionsError
 	require.ErrorAs(t, app.Run(t.Context(), o), &invalid)
 	assert.Equal(t, "heartbeat-timeout", invalid.Errors[0].Setting)

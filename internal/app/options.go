@@ -61,17 +61,11 @@ type Options struct {
 	// SecretKeyFile has the keys that encrypt the secrets in the store; "" for none.
 	SecretKeyFile string
 
-	HeartbeatTimeout time.Duration
-	// StuckAfter is how long work may be in flight without progress. With 0, no peer counts as stuck.
-	StuckAfter time.Duration
-	// DisconnectTimeout is how long a worker has to reconnect after its long-polling heartbeat broke. 0 turns that
-	// check off.
-	DisconnectTimeout time.Duration
-	// LifelineTimeout is how long a worker has to reconnect after its lifeline connection has closed. 0 turns that
-	// check off.
-	LifelineTimeout time.Duration
-	PeerRetention   time.Duration
-	MaxDrain        time.Duration
+	// Overrides has the flags that change the defaults of all groups.
+	model.Overrides
+
+	PeerRetention time.Duration
+	MaxDrain      time.Duration
 	// DirectiveTTL is how long an operator's request to a worker, such as to drain, stays valid.
 	DirectiveTTL time.Duration
 	// Groups overrides settings for single groups.
@@ -177,20 +171,19 @@ type Build struct {
 	GoVersion string
 }
 
+// DefaultSettings returns the settings of a group that has none of its own.
+func (o *Options) DefaultSettings() model.GroupSettings {
+	return model.DefaultConfig().Default.With(o.Overrides)
+}
+
 // GroupOptions overrides settings for one group. A zero value keeps the service's setting.
 type GroupOptions struct {
-	HeartbeatTimeout time.Duration
-	// SharedSubscriptions is true if several workers may run one subscription without a conflict. With nil, the
-	// workload decides.
-	SharedSubscriptions *bool
+	model.Overrides
+
 	// AutoAssign is the strategy that assigns unclaimed orphans, or "" or "off" for none. AutoAssignAfter is how long
 	// peers may claim them first. Its default is 30 s.
 	AutoAssign      string
 	AutoAssignAfter time.Duration
-	// StuckAfter is nil for the service's value. With 0, no peer counts as stuck.
-	StuckAfter *time.Duration
-	// DisconnectTimeout overrides the service's disconnect timeout, unless it is nil. 0 turns the check off.
-	DisconnectTimeout *time.Duration
 	// Quotas are the group's limits, each above 0.
 	Quotas map[model.Resource]int
 }
@@ -245,18 +238,14 @@ type WebhookOptions struct {
 // Defaults returns the default settings.
 func Defaults() Options {
 	return Options{
-		Listen:            "127.0.0.1:8080",
-		LeaderWait:        5 * time.Second,
-		Identity:          defaultIdentity(),
-		Cluster:           "coordsvc",
-		DataDir:           "./coordsvc-data",
-		HeartbeatTimeout:  15 * time.Second,
-		PeerRetention:     time.Hour,
-		MaxDrain:          24 * time.Hour,
-		StuckAfter:        5 * time.Minute,
-		DisconnectTimeout: 3 * time.Second,
-		LifelineTimeout:   model.DefaultLifelineTimeout,
-		DirectiveTTL:      10 * time.Minute,
+		Listen:        "127.0.0.1:8080",
+		LeaderWait:    5 * time.Second,
+		Identity:      defaultIdentity(),
+		Cluster:       "coordsvc",
+		DataDir:       "./coordsvc-data",
+		PeerRetention: time.Hour,
+		MaxDrain:      24 * time.Hour,
+		DirectiveTTL:  10 * time.Minute,
 		Limits: Limits{
 			Body: 1 << 20, BatchBody: 8 << 20, Subscriptions: 1000, Labels: 64, Metadata: 16 << 10,
 			Peers: 1_000_000, SSEClients: 1000, LongPolls: 1000,

@@ -261,34 +261,15 @@ func autoAssign(o *Options) map[string]coordinator.AutoAssign {
 
 func coreConfig(o *Options) model.Config {
 	c := model.DefaultConfig()
-	c.Default.HeartbeatTimeout = o.HeartbeatTimeout
-	c.Default.StuckAfter = o.StuckAfter
-	c.Default.DisconnectTimeout = o.DisconnectTimeout
-	c.Default.LifelineTimeout = o.LifelineTimeout
+	c.Default = o.DefaultSettings()
 	c.PeerRetention = o.PeerRetention
 	c.MaxPeers = o.Limits.Peers
 	c.MaxPeersPerGroup = cmp.Or(o.Limits.PeersPerGroup, max(1, o.Limits.Peers/2))
 	c.MaxElections = o.Limits.Elections
 	c.Quotas = quotas(o)
-	c.Groups = make(map[string]model.GroupSettings, len(o.Groups))
+	c.Groups = make(map[string]model.Overrides, len(o.Groups))
 	for name, g := range o.Groups {
-		settings := c.Default
-		if g.HeartbeatTimeout > 0 {
-			settings.HeartbeatTimeout = g.HeartbeatTimeout
-		}
-		if g.StuckAfter != nil {
-			settings.StuckAfter = *g.StuckAfter
-		}
-		if g.DisconnectTimeout != nil {
-			settings.DisconnectTimeout = *g.DisconnectTimeout
-			settings.LifelineTimeout = *g.DisconnectTimeout
-		}
-		settings.Shared = g.SharedSubscriptions != nil && *g.SharedSubscriptions
-		settings.Fixed = model.FixedSettings{
-			HeartbeatTimeout: g.HeartbeatTimeout > 0, Shared: g.SharedSubscriptions != nil,
-			StuckAfter: g.StuckAfter != nil,
-		}
-		c.Groups[name] = settings
+		c.Groups[name] = g.Overrides
 	}
 	return c
 }

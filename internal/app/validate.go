@@ -174,15 +174,8 @@ func validName(s string) bool {
 	return s != "" && len(s) <= 255 && utf8.ValidString(s) && !strings.ContainsFunc(s, unicode.IsControl)
 }
 
-const (
-	minHeartbeatTimeout = 100 * time.Millisecond
-	maxHeartbeatTimeout = 24 * time.Hour
-)
-
 func (v *validator) liveness(o *Options) {
-	v.between("heartbeat-timeout", o.HeartbeatTimeout, minHeartbeatTimeout, maxHeartbeatTimeout)
-	v.stuckAfter("stuck-after", o.StuckAfter)
-	v.disconnectTimeout("disconnect-timeout", o.DisconnectTimeout)
+	v.overrides("", o.Overrides)
 	v.between("peer-retention", o.PeerRetention, time.Second, 10*365*24*time.Hour)
 	v.between("max-drain", o.MaxDrain, time.Second, model.MaxDrainSetting)
 	v.between("directive-ttl", o.DirectiveTTL, time.Second, 24*time.Hour)
@@ -269,34 +262,17 @@ func (v *validator) groups(o *Options) {
 		if !validName(name) {
 			v.addError(prefix, "a group's name must be 1 to 255 bytes of UTF-8 without control characters")
 		}
-		if g.HeartbeatTimeout != 0 {
-			v.between(prefix+".heartbeat-timeout", g.HeartbeatTimeout, minHeartbeatTimeout, maxHeartbeatTimeout)
-		}
+		v.overrides(prefix+".", g.Overrides)
 		v.autoAssign(prefix, g)
-		if g.DisconnectTimeout != nil {
-			v.disconnectTimeout(prefix+".disconnect-timeout", *g.DisconnectTimeout)
-		}
-		if g.StuckAfter != nil {
-			v.stuckAfter(prefix+".stuck-after", *g.StuckAfter)
-		}
 	}
 }
 
-// disconnectTimeout validates a disconnect timeout, where 0 means off. The minimum is a second, because connections
-// that break within one second are evaluated together.
-func (v *validator) disconnectTimeout(name string, d time.Duration) {
-	if d != 0 {
-		v.between(name, d, time.Second, time.Minute)
-	}
-}
-
-// minStuckAfter and maxStuckAfter bound how long work may be in flight without progress.
-const minStuckAfter, maxStuckAfter = time.Second, model.MaxStuckAfter
-
-// stuckAfter validates that setting, where 0 means off.
-func (v *validator) stuckAfter(name string, d time.Duration) {
-	if d != 0 {
-		v.between(name, d, minStuckAfter, maxStuckAfter)
+func (v *validator) overrides(prefix string, o model.Overrides) {
+	for _, s := range model.ServiceSettings() {
+		valid := s.ServiceRange()
+		if d, is := s.DurationIn(&model.Workload{Overrides: o}); is && !valid.Allows(d) {
+			v.between(prefix+s.FlagName(), d, valid.Least, valid.Most)
+		}
 	}
 }
 

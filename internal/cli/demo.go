@@ -102,9 +102,9 @@ func (f *demoFlags) serveAndDrive(ctx context.Context, s *streams) error {
 	options := app.Defaults()
 	options.Build = f.build
 	options.Listen = f.listen
-	options.HeartbeatTimeout = f.timeout
+	options.HeartbeatTimeout = new(f.timeout)
 	options.LogLevel = slog.LevelWarn
-	options.StuckAfter = 2 * f.timeout // soon enough to be seen
+	options.StuckAfter = new(2 * f.timeout) // soon enough to be seen
 	options.PeerRetention = 10 * time.Minute
 	options.DataDir = f.dataDir
 	return withService(ctx, s, options, func(ctx context.Context, url string) error { return f.drive(ctx, s, url) })

@@ -68,7 +68,7 @@ func runWorkerCheck(ctx context.Context, s *streams, build app.Build, o workerch
 		options := app.Defaults()
 		options.Build = build
 		options.Listen = "127.0.0.1:0"
-		options.HeartbeatTimeout = timeout
+		options.HeartbeatTimeout = new(timeout)
 		options.DataDir = ""
 		options.LogLevel = slog.LevelError
 		return withService(ctx, s, options, use)

@@ -81,7 +81,7 @@ func readAssignments(args []string) (map[string]any, error) {
 			return nil, usageError("%q is not KEY=VALUE, such as alert_after=2m", arg)
 		}
 		key = strings.ReplaceAll(strings.ToLower(strings.TrimSpace(key)), "-", "_")
-		i := slices.IndexFunc(all, func(s model.WorkloadSetting) bool { return s.Key == key })
+		i := slices.IndexFunc(all, func(s model.GroupSetting) bool { return s.Key == key })
 		if key == "group" || key == "subscriptions" {
 			return nil, usageError("change %s with `coordsvc workload apply`", key)
 		} else if i < 0 {
@@ -89,7 +89,11 @@ func readAssignments(args []string) (map[string]any, error) {
 		}
 		value, err := readSetting(&all[i], &yaml.Node{Kind: yaml.ScalarNode, Value: strings.TrimSpace(text)})
 		if _, wrongType := errors.AsType[*yaml.TypeError](err); wrongType {
-			return nil, usageError("%s: %q is not true or false", key, text)
+			wanted := "true or false"
+			if all[i].MostCount > 0 {
+				wanted = "a whole number"
+			}
+			return nil, usageError("%s: %q is not %s", key, text, wanted)
 		} else if err != nil {
 			return nil, usageError("%s: %q is not a duration such as 30s or 5m", key, text)
 		}

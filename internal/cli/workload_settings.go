@@ -22,7 +22,7 @@ import (
 
 // workloadSetting is a setting with its value, formatted as in a workload file.
 type workloadSetting struct {
-	model.WorkloadSetting
+	model.GroupSetting
 
 	value string
 }
@@ -36,6 +36,9 @@ func settingsOf(w *rest.Workload) (all []workloadSetting) {
 	for _, s := range model.WorkloadSettings() {
 		value := formatSettingValue(s.Value(&defaults))
 		if given := byKey[s.APIKey()]; given != nil {
+			if seconds, is := given.(float64); is && s.IsDuration() {
+				given = time.Duration(seconds * float64(time.Second))
+			}
 			value = formatSettingValue(given)
 		}
 		all = append(all, workloadSetting{s, value})
@@ -46,7 +49,7 @@ func settingsOf(w *rest.Workload) (all []workloadSetting) {
 func formatSettingValue(value any) string {
 	switch v := value.(type) {
 	case float64:
-		return app.ShortDuration(time.Duration(v * float64(time.Second)))
+		return strconv.FormatFloat(v, 'f', -1, 64)
 	case time.Duration:
 		return app.ShortDuration(v)
 	case *time.Duration: // only a default has this type
@@ -78,7 +81,7 @@ func readSettings(given map[string]yaml.Node) (request rest.WorkloadRequest, _ e
 	var wrong []error
 	for _, key := range inFileOrder {
 		node := given[key]
-		i := slices.IndexFunc(all, func(s model.WorkloadSetting) bool { return s.Key == key })
+		i := slices.IndexFunc(all, func(s model.GroupSetting) bool { return s.Key == key })
 		if i < 0 {
 			wrong = append(wrong, fmt.Errorf("line %d: %w", node.Line, unknownSetting(key)))
 			continue
@@ -107,15 +110,17 @@ func unknownSetting(key string) error {
 }
 
 // readSetting returns a pointer to the value in the API's form. It is nil for null, which means the default.
-func readSetting(s *model.WorkloadSetting, node *yaml.Node) (any, error) {
+func readSetting(s *model.GroupSetting, node *yaml.Node) (any, error) {
 	switch s.Value(&model.Workload{}).(type) {
 	case time.Duration, *time.Duration:
-		if node.Value == "off" && slices.Contains([]string{"stuck_after", "dismiss_after", "report_within"}, s.Key) {
+		if node.Value == "off" && s.CanBeOff {
 			return new(fileDuration), nil
 		}
 		return decodeYAML[fileDuration](node)
 	case bool:
 		return decodeYAML[bool](node)
+	case int:
+		return decodeYAML[int](node)
 	}
 	return decodeYAML[string](node)
 }

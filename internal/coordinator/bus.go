@@ -40,7 +40,7 @@ var errPremature = fmt.Errorf("%w: it is older than the connection, so it waits 
 // next heartbeat. The worker may have restarted under the same id since, which would make the notification obsolete. A
 // placed worker's new process runs nothing unasked, so its notification need not wait.
 func (c *Coordinator) mustAwaitHeartbeat(n *model.Shutdown) bool {
-	timeout := c.rules.Timeout(n.Group)
+	timeout := c.rules.Timeout(c.View(), n.Group)
 	name := state.Name(n.Group, n.InstanceID)
 	return !c.monitor.Peer(name).Placed() && c.monitor.Presence.MayHaveMissedHeartbeat(name, timeout, n.InitiatedAt)
 }

@@ -86,7 +86,7 @@ func (c *Coordinator) storeShutdown(ctx context.Context, n *model.Shutdown) (rep
 		if !notice.HasInFlight {
 			notice.InFlightCount = c.monitor.Presence.Newest(name).InFlightCount
 		}
-		alive, clock := c.monitor.Presence.SenderClock(name, c.monitor.TimeoutOf(name))
+		alive, clock := c.monitor.Presence.SenderClock(name, c.monitor.TimeoutOf(d, name))
 		outcome, refused := c.rules.Peers().ApplyShutdown(d, &notice, alive, clock)
 		peers.EndRefusal(d, n.Key(), model.MessageShutdown)
 		return result{outcome, d.Peers.Get(name)}, refused

@@ -16,7 +16,7 @@ func TestGraceUntil_UsesTheShortestTimeoutOfAllGroups(t *testing.T) {
 	c, now := fleet(t, 1, func(int) model.Heartbeat {
 		return model.Heartbeat{Group: "quick", InstanceID: "a", Subscriptions: []string{"s"}}
 	})
-	c.rules.Groups = map[string]model.GroupSettings{"quick": {HeartbeatTimeout: time.Second}}
+	c.rules.Groups = map[string]model.Overrides{"quick": {HeartbeatTimeout: new(time.Second)}}
 	_, err := c.Begin(t.Context(), "next term")
 	require.NoError(t, err)
 	assert.WithinDuration(t, now.Add(time.Second), c.reader.Summary().GraceUntil, 0)

@@ -12,9 +12,9 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model"
 )
 
-func (c *choosers) set(settings model.TeamSettings) WorkloadChange {
+func (c *choosers) set(settings model.Overrides) WorkloadChange {
 	w := model.DefaultWorkload("g")
-	w.TeamSettings = settings
+	w.Overrides = settings
 	change, err := c.Declare(c.t.Context(), w, DeclareOptions{})
 	require.NoError(c.t, err)
 	return change
@@ -36,7 +36,7 @@ func TestDeclare_SharedSubscriptionsEndAndBeginAConflict(t *testing.T) {
 		c.start("other", "v1", "a")
 		c.live(20)
 		require.Equal(c.t, conflict, c.health())
-		c.set(model.TeamSettings{Shared: true})
+		c.set(model.Overrides{Shared: new(true)})
 		assert.Equal(c.t, "fine: 2 subscriptions are running", c.health())
 		require.NoError(c.t, c.Undeclare(c.t.Context(), "g"))
 		c.live(20)
@@ -54,7 +54,7 @@ func TestDeclare_AShorterTimeoutWaitsUntilTheWorkerIsTold(t *testing.T) {
 		"shorter and told": {5 * time.Second, 1, 5},
 	} {
 		withChoosers(t, func(c *choosers) {
-			c.set(model.TeamSettings{HeartbeatTimeout: &tt.timeout})
+			c.set(model.Overrides{HeartbeatTimeout: &tt.timeout})
 			c.live(tt.beats)
 			assert.InDelta(c.t, tt.staleAfter, c.staleAfter("old"), 1, name)
 		})
@@ -64,7 +64,7 @@ func TestDeclare_AShorterTimeoutWaitsUntilTheWorkerIsTold(t *testing.T) {
 func TestDeclare_APlacedWorkerMustConfirmAShorterTimeout(t *testing.T) {
 	for confirms, want := range map[bool]int{false: 60, true: 15} {
 		withChoosers(t, func(c *choosers) {
-			c.set(model.TeamSettings{HeartbeatTimeout: new(time.Minute)})
+			c.set(model.Overrides{HeartbeatTimeout: new(time.Minute)})
 			hb := model.Heartbeat{Group: "g", InstanceID: "placed", Incarnation: "1", CanServe: []string{"p"}}
 			beat := func() HeartbeatReply {
 				reply, err := c.Heartbeat(c.t.Context(), hb)
@@ -94,7 +94,7 @@ func TestDeclare_StuckAfterAppliesToAWorkerThatIsStuck(t *testing.T) {
 			after time.Duration
 			stuck int
 		}{{10 * time.Second, 1}, {time.Hour, 0}, {5 * time.Second, 1}, {0, 0}} {
-			c.set(model.TeamSettings{StuckAfter: &step.after})
+			c.set(model.Overrides{StuckAfter: &step.after})
 			c.live(12)
 			assert.Equal(c.t, step.stuck, c.View().Peers.Stuck("g"), step.after)
 		}
@@ -104,11 +104,9 @@ func TestDeclare_StuckAfterAppliesToAWorkerThatIsStuck(t *testing.T) {
 func TestDeclare_TheGroupsEntryInTheFileWins(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := &choosers{inMemory(t, Options{}), t, map[string]model.Heartbeat{}}
-		own := c.rules.Default
-		own.Fixed.HeartbeatTimeout = true
 		synctest.Wait()
-		c.rules.Groups = map[string]model.GroupSettings{"g": own}
-		change := c.set(model.TeamSettings{HeartbeatTimeout: new(time.Minute), Shared: true})
+		c.rules.Groups = map[string]model.Overrides{"g": {HeartbeatTimeout: new(15 * time.Second)}}
+		change := c.set(model.Overrides{HeartbeatTimeout: new(time.Minute), Shared: new(true)})
 		assert.Equal(t, []string{
 			"heartbeat_timeout has no effect, because the service's configuration file sets it to 15s for this group",
 		}, change.Warnings)
@@ -177,7 +175,7 @@ func TestOfGroup_ACrashLoopDoesNotHideAnotherLoss(t *testing.T) {
 func TestOfGroup_NamesAllLostConsumersOfOneQueue(t *testing.T) {
 	for _, apart := range []int{0, 2} {
 		withChoosers(t, func(c *choosers) {
-			c.set(model.TeamSettings{Shared: true})
+			c.set(model.Overrides{Shared: new(true)})
 			ids := []string{"p0", "p1", "p2"}
 			for _, id := range ids {
 				c.start(id, "v1", "queue")

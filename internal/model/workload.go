@@ -12,7 +12,7 @@ import (
 
 // Workload declares what should run in a group.
 type Workload struct {
-	TeamSettings
+	Overrides
 
 	Group string `json:"group"`
 	// Subscriptions are names and ranges, as they were given.
@@ -125,50 +125,23 @@ const VersionLabel = "version"
 // AddressLabel is the label that tells routers where a worker takes requests.
 const AddressLabel = "address"
 
-// These constants limit patterns, refusals and durations. The size limits ensure that a record fits into one ledger
+// These constants limit patterns, refusals and lags. The size limits ensure that a record fits into one ledger
 // entry.
 const (
 	maxPatterns, maxPatternBytes = 1000, 32 << 10
 	maxRefusalBytes              = 16 << 10
-	maxWorkloadTime              = 24 * time.Hour
-	maxDismissAfter              = 30 * 24 * time.Hour
 	maxBehindSeconds             = 1e10
 )
-
-// MinTeamTimeout keeps a team from flooding the service with heartbeats.
-const MinTeamTimeout = 5 * time.Second
-
-// MaxStuckAfter is the longest stuck_after.
-const MaxStuckAfter = 7 * 24 * time.Hour
 
 // CheckWorkload validates a workload, and returns all invalid fields in one *InvalidError.
 func (l Limits) CheckWorkload(w *Workload) error {
 	var wrong FieldErrors
 	l.checkID(&wrong, "/group", w.Group)
 	l.checkPatterns(&wrong, "/subscriptions", w.Subscriptions)
-	between := func(pointer string, d, least, limit time.Duration) {
-		if d < least || d > limit {
-			wrong.Add(pointer, fmt.Sprintf("must be from %.0f to %.0f seconds", least.Seconds(), limit.Seconds()))
+	for _, s := range WorkloadSettings() {
+		if problem := s.problemIn(w); problem != "" {
+			wrong.Add("/"+s.APIKey(), problem)
 		}
-	}
-	between("/alert_after_seconds", w.AlertAfter, time.Second, maxWorkloadTime)
-	between("/start_within_seconds", w.StartWithin, time.Second, maxWorkloadTime)
-	between("/return_within_seconds", w.ReturnWithin, 0, maxWorkloadTime)
-	between("/report_within_seconds", w.ReportWithin, 0, maxWorkloadTime)
-	if w.HeartbeatTimeout != nil {
-		between("/heartbeat_timeout_seconds", *w.HeartbeatTimeout, MinTeamTimeout, maxWorkloadTime)
-	}
-	if w.StuckAfter != nil && *w.StuckAfter != 0 {
-		between("/stuck_after_seconds", *w.StuckAfter, time.Second, MaxStuckAfter)
-	}
-	if w.KeepRemoved < 0 || w.KeepRemoved > FormerKeptFor {
-		wrong.Add("/keep_removed_seconds", "must be from 0 seconds to 30 days")
-	}
-	if w.DismissAfter < 0 || w.DismissAfter > maxDismissAfter {
-		wrong.Add("/dismiss_after_seconds", "must be from 0 seconds to 30 days")
-	}
-	if fault := logsURLProblem(w.LogsURL); fault != "" {
-		wrong.Add("/logs_url", fault)
 	}
 	return wrong.Err()
 }

@@ -64,7 +64,9 @@ func (m *Monitor) MayQueueOthers(hb *model.Heartbeat, arrived, previous time.Tim
 
 // lateAfter returns the time between two heartbeats from which a worker counts as late. It is 1.5 times the interval
 // that the service asks for.
-func (m *Monitor) lateAfter(group string) time.Duration { return m.rules.Timeout(group) / 2 }
+func (m *Monitor) lateAfter(group string) time.Duration {
+	return m.rules.Timeout(m.opts.View(), group) / 2
+}
 
 // CountWaiting counts the heartbeats that are waiting for the writer. Call it with 1 before the wait, and with -1
 // afterwards.
@@ -85,7 +87,7 @@ func (m *Monitor) updateCongestion(now time.Time, elapsed time.Duration) time.Du
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	maps.DeleteFunc(b.shares, func(group string, share congestionShare) bool {
-		return now.Sub(share.seenAt) > m.rules.Timeout(group)
+		return now.Sub(share.seenAt) > m.rules.Timeout(m.opts.View(), group)
 	})
 	if b.total < congestionThreshold {
 		b.unbroken = 0
@@ -112,7 +114,7 @@ func (m *Monitor) updateCongestion(now time.Time, elapsed time.Duration) time.Du
 func (m *Monitor) isCongested(group string) bool {
 	m.backlog.mu.Lock()
 	defer m.backlog.mu.Unlock()
-	return m.backlog.shares[group].length >= m.rules.Timeout(group)/3
+	return m.backlog.shares[group].length >= m.rules.Timeout(m.opts.View(), group)/3
 }
 
 // timeoutExtender decides which of the heartbeat timeouts that expire in one ledger entry are extended because of

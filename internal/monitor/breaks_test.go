@@ -62,6 +62,7 @@ func TestJudge_TakesNoneOfSeveralBreaksForACrashWhileAllAreAway(t *testing.T) {
 // leading returns a monitor of healthy peers in the group g.
 func leading(ids ...string) (*Monitor, *state.Draft) {
 	m := New(Options{
+		View:  func() *state.State { return new(state.New()) },
 		Rules: &rules.Rules{Config: model.DefaultConfig()}, Now: time.Now,
 		Logger: slog.New(slog.DiscardHandler), Metrics: ports.NoMetrics{},
 	})

@@ -16,9 +16,9 @@ type Detection struct {
 // DetectionOf returns how soon a crash of the peer would be noticed. It returns the zero value if the peer is stale, or
 // if its crash would change nothing.
 func (m *Monitor) DetectionOf(s *state.State, p *state.Peer, connected bool) Detection {
-	timeout := m.rules.Peers().TimeoutOf(p)
+	timeout := m.rules.Peers().TimeoutOf(s, p)
 	byTimeout := func(reason string) Detection { return Detection{timeout, "timeout", reason} }
-	disconnect := m.rules.DisconnectTimeout(p.Group)
+	disconnect := m.rules.Settings(s, p.Group).DisconnectTimeout
 	switch {
 	case p.Gone() && !p.Placed():
 		return Detection{}
@@ -26,7 +26,7 @@ func (m *Monitor) DetectionOf(s *state.State, p *state.Peer, connected bool) Det
 		return byTimeout("Its workload has when_cut_off: stop, so a successor waits for the heartbeat timeout.")
 	case p.HasDirectLifeline() && m.TrustsLifelines(s, p.Group):
 		return Detection{
-			min(m.rules.LifelineTimeout(p.Group), timeout), "lifeline", "It has a direct connection to a replica.",
+			min(m.rules.Settings(s, p.Group).LifelineTimeout, timeout), "lifeline", "It has a direct connection to a replica.",
 		}
 	case !connected:
 		return byTimeout("It keeps no connection open, so only missing heartbeats show a crash.")

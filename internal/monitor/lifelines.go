@@ -11,7 +11,7 @@ const lastHeartbeatGrace = 500 * time.Millisecond
 
 // TrustsLifelines reports whether a closed lifeline counts as a crash in a group.
 func (m *Monitor) TrustsLifelines(s *state.State, group string) bool {
-	return m.rules.LifelineTimeout(group) > 0 && disconnectCanMeanCrash(s, group)
+	return m.rules.Settings(s, group).LifelineTimeout > 0 && disconnectCanMeanCrash(s, group)
 }
 
 // LifelineClosed starts a peer's lifeline timeout, unless the lifeline was that of an earlier process.
@@ -20,7 +20,7 @@ func (m *Monitor) LifelineClosed(name, incarnation string) {
 	if p == nil || p.Incarnation != incarnation {
 		return
 	}
-	if within := m.rules.LifelineTimeout(p.Group); within > 0 {
+	if within := m.rules.Settings(m.opts.View(), p.Group).LifelineTimeout; within > 0 {
 		m.lifelines.Start(name, within)
 		m.lifelines.Renew(name) // records the time of the close
 	}

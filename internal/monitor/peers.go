@@ -9,10 +9,10 @@ import (
 )
 
 // track caches a peer's record, and starts its heartbeat timeout if that applies to its status.
-func (m *Monitor) track(name string, p *state.Peer) {
+func (m *Monitor) track(v *state.State, name string, p *state.Peer) {
 	m.peers.put(name, p)
 	if p.HasTimeout() {
-		m.Presence.Expect(name, m.rules.Peers().TimeoutOf(p))
+		m.Presence.Expect(name, m.rules.Peers().TimeoutOf(v, p))
 	}
 	if p.HasTimeout() && p.OverBus {
 		m.Presence.ExpectOverBus(name)
@@ -21,10 +21,10 @@ func (m *Monitor) track(name string, p *state.Peer) {
 
 // Record notes a heartbeat in memory, and restarts the timeouts that it affects. v is the newest stored state.
 func (m *Monitor) Record(v *state.State, now time.Time, name string, hb *model.Heartbeat) presence.Arrival {
-	a := m.Presence.Record(now, name, hb, m.rules.Timeout(hb.Group), hb.OverBus)
+	a := m.Presence.Record(now, name, hb, m.rules.Timeout(v, hb.Group), hb.OverBus)
 	m.RecordTypos(hb.Key(), hb.Typos)
 	if a.Newest {
-		m.updateProgressTimer(name, hb, a.Progressed)
+		m.updateProgressTimer(v, name, hb, a.Progressed)
 		m.recordWork(v, now, hb)
 		m.scales.record(v, now, hb)
 	}
@@ -33,8 +33,8 @@ func (m *Monitor) Record(v *state.State, now time.Time, name string, hb *model.H
 
 // updateProgressTimer restarts a peer's progress timeout when its count changes or its work begins. A peer without work
 // in flight, or without a count, has no such timeout.
-func (m *Monitor) updateProgressTimer(name string, hb *model.Heartbeat, progressed bool) {
-	after := m.rules.StuckAfter(hb.Group)
+func (m *Monitor) updateProgressTimer(v *state.State, name string, hb *model.Heartbeat, progressed bool) {
+	after := m.rules.Settings(v, hb.Group).StuckAfter
 	switch {
 	case after <= 0:
 	case !hb.HasProgress || hb.InFlightCount == 0:

@@ -15,9 +15,9 @@ import (
 func (m *Monitor) recordWork(v *state.State, now time.Time, hb *model.Heartbeat) {
 	within := v.Workloads.Of(hb.Group).ReportWithin
 	work := workOf(v, hb, within > 0)
-	m.restartStallTimeouts(now, hb.Key(), work)
+	m.restartStallTimeouts(v, now, hb.Key(), work)
 	if len(work) > 0 && (within > 0 || v.Checkpoints.Len() > 0) {
-		m.findSilent(v, hb.Key(), cmp.Or(within, m.rules.StuckAfter(hb.Group)))
+		m.findSilent(v, hb.Key(), cmp.Or(within, m.rules.Settings(v, hb.Group).StuckAfter))
 	}
 	if v.Stalls.CountIn(hb.Group) == 0 {
 		return
@@ -31,7 +31,7 @@ func (m *Monitor) recordWork(v *state.State, now time.Time, hb *model.Heartbeat)
 	for _, sub := range hb.Subscriptions {
 		if s := v.Stalls.FromEndedRun(hb.Group, sub); s != nil {
 			x := v.Placements.Get(state.Name(hb.Group, sub))
-			young := x != nil && now.Sub(x.Since) < m.rules.StuckAfter(hb.Group)
+			young := x != nil && now.Sub(x.Since) < m.rules.Settings(v, hb.Group).StuckAfter
 			if !peers.EarlierStallLasts(s, work[sub], young) && !stepIsStillStalled(v, now, x, s, work[sub]) {
 				m.endedStalls.add(s.Name())
 			}
@@ -95,11 +95,13 @@ func (m *Monitor) markSilent(d *state.Draft) {
 }
 
 // restartStallTimeouts records a peer's lags, and restarts the stall timeout of each subscription that has advanced.
-func (m *Monitor) restartStallTimeouts(now time.Time, peer model.PeerKey, work map[string]model.Work) {
+func (m *Monitor) restartStallTimeouts(
+	v *state.State, now time.Time, peer model.PeerKey, work map[string]model.Work,
+) {
 	for _, sub := range m.Lags.Record(now, peer, work) {
 		name := state.Name(peer.Group, peer.InstanceID, sub)
 		m.stalls.Remove(name)
-		if after := m.rules.StuckAfter(peer.Group); after > 0 && peers.StandsStill(work[sub], work[sub].Position) {
+		if after := m.rules.Settings(v, peer.Group).StuckAfter; after > 0 && peers.StandsStill(work[sub], work[sub].Position) {
 			m.stalls.Start(name, after)
 		}
 	}
@@ -114,13 +116,13 @@ func (m *Monitor) reconcileStalls(d *state.Draft) {
 	for name := range m.stalls.PopExpired() {
 		lag, known := m.Lags.Of(state.PeerKeyOf(name), state.LastPart(name))
 		// Skip a position that advanced just after the timeout expired.
-		if known && d.Now.Sub(lag.AdvancedAt) >= m.rules.StuckAfter(lag.Group)/2 {
+		if known && d.Now.Sub(lag.AdvancedAt) >= m.rules.Settings(d, lag.Group).StuckAfter/2 {
 			peers.MarkStalled(d, &state.Stall{
 				Group: lag.Group, InstanceID: lag.InstanceID, Subscription: lag.Subscription, Position: lag.Position,
 				Since: lag.AdvancedAt.UTC(),
 			}, lag.BehindSeconds)
 			// Check again later, because a pause ends the stall without removing its cause.
-			m.stalls.Start(name, m.rules.StuckAfter(lag.Group))
+			m.stalls.Start(name, m.rules.Settings(d, lag.Group).StuckAfter)
 		}
 		if d.Full() {
 			return

@@ -12,7 +12,7 @@ import (
 func (m *Monitor) Stored(d *state.Draft) {
 	changed := slices.Concat(d.WrittenPeers(), d.ChangedReplies())
 	m.peers.invalidate(&d.State, changed, slices.Concat(d.ChangedWorkloads(), d.Restored))
-	for _, group := range d.ChangedWorkloads() {
+	for _, group := range d.ChangedOverrides() {
 		m.applyWorkloadSettings(&d.State, group)
 	}
 	for _, name := range d.WrittenPeers() {
@@ -36,7 +36,7 @@ func (m *Monitor) Stored(d *state.Draft) {
 func (m *Monitor) updatePeer(d *state.Draft, name string) {
 	p := d.Peers.Get(name)
 	if p == nil || (p.Gone() && !p.Leaving()) {
-		m.restartStallTimeouts(d.Now, state.PeerKeyOf(name), nil)
+		m.restartStallTimeouts(&d.State, d.Now, state.PeerKeyOf(name), nil)
 	}
 	if p == nil {
 		m.peers.delete(name)
@@ -48,5 +48,5 @@ func (m *Monitor) updatePeer(d *state.Draft, name string) {
 	if p.Status == model.StatusTerminated && p.Since.Equal(d.Now) {
 		m.Presence.ForgetWork(name)
 	}
-	m.track(name, p)
+	m.track(&d.State, name, p)
 }

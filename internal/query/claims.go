@@ -49,7 +49,7 @@ func (rd *Reader) claimWithTimes(v *state.State, r *state.Claim) Claim {
 	holder := v.Peers.Get(state.Name(r.Group, r.Holder))
 	if r.Ready && (holder == nil || !slices.Contains(holder.Pending, r.Subscription)) {
 		claim.ReadyAt = model.Later(r.ClaimedAt, r.ReadyAt)
-		claim.IdleAt = claim.ReadyAt.Add(2 * rd.rules.Timeout(r.Group))
+		claim.IdleAt = claim.ReadyAt.Add(2 * rd.rules.Timeout(v, r.Group))
 	}
 	return claim
 }

@@ -125,8 +125,8 @@ func (rd *Reader) describePeer(v *state.State, r *state.Peer) Peer {
 		Placed: r.Placement != nil && !v.Workloads.Of(r.Group).WatchOnly, Cordon: DescribeCordon(v, r),
 		Capacity: rd.ownCapacityOf(r), EndUncertain: r.EndUncertain(),
 		Assigned:         v.Assignments.CountFor(r.Group, r.ID),
-		HeartbeatTimeout: rd.rules.Peers().TimeoutOf(r), Directives: rd.Directives(v, r.Group, r.ID),
-		IDConflict: peers.HasIDConflict(r, now, rd.rules.Timeout(r.Group)) && r.IDConflict.Confirmed,
+		HeartbeatTimeout: rd.rules.Peers().TimeoutOf(v, r), Directives: rd.Directives(v, r.Group, r.ID),
+		IDConflict: peers.HasIDConflict(r, now, rd.rules.Timeout(v, r.Group)) && r.IDConflict.Confirmed,
 	}
 	if !seen.ReceivedAt.IsZero() {
 		p.LastHeartbeat = &HeartbeatView{

@@ -81,7 +81,7 @@ func (rd *Reader) DescribeWorkload(v *state.State, group string) Workload {
 	return Workload{
 		*cmp.Or(v.Workloads.Get(group), &state.Workload{Workload: model.DefaultWorkload(group)}),
 		countsOf(v.DeclaredTally(group)), rd.capacityOf(v, group), health.OfGroup(v, rd.now(), group),
-		rd.rules.Overridden(group, v.Workloads.Of(group).TeamSettings),
+		rd.rules.Overridden(v, group),
 	}
 }
 

@@ -112,7 +112,7 @@ func TestForget_GivesAPeerWithSeveralHeartbeatsAMinuteToReturn(t *testing.T) {
 		_, err := r.Heartbeat(d, hb, false, model.Seen{Newest: true})
 		require.NoError(t, err)
 		d.Open(start.Add(time.Hour))
-		r.Peers().ExpirePeer(d, state.Name("g", "a"), start.Add(r.Timeout("g")/2+beyondHalf))
+		r.Peers().ExpirePeer(d, state.Name("g", "a"), start.Add(r.Timeout(d, "g")/2+beyondHalf))
 		r.Memory = func() model.MemoryUse { return model.MemoryUse{Fill: 2} }
 		r.Peers().ForgetDeparted(d)
 		assert.Equal(t, left, d.Peers.Len())

@@ -85,7 +85,7 @@ func (w *world) entry(change func(d *state.Draft) error) error {
 	}
 	for name, p := range w.draft.Peers.All() {
 		if p.HasTimeout() {
-			w.presence.Expect(name, w.rules.Timeout(p.Group))
+			w.presence.Expect(name, w.rules.Timeout(&w.draft, p.Group))
 		}
 	}
 	return err
@@ -95,7 +95,7 @@ func (w *world) tick() { _ = w.entry(func(*state.Draft) error { return nil }) }
 
 func (w *world) beat(hb *model.Heartbeat) model.Outcome {
 	w.t.Helper()
-	name, timeout := state.Name(hb.Group, hb.InstanceID), w.rules.Timeout(hb.Group)
+	name, timeout := state.Name(hb.Group, hb.InstanceID), w.rules.Timeout(&w.draft, hb.Group)
 	lives, _ := w.presence.SenderClock(name, timeout)
 	arrival := w.presence.Record(w.now, name, hb, timeout, false)
 	if arrival.TooOld {
@@ -112,7 +112,7 @@ func (w *world) beat(hb *model.Heartbeat) model.Outcome {
 func (w *world) announce(n *model.Shutdown) model.Outcome {
 	w.t.Helper()
 	var outcome model.Outcome
-	lives, clock := w.presence.SenderClock(state.Name(n.Group, n.InstanceID), w.rules.Timeout(n.Group))
+	lives, clock := w.presence.SenderClock(state.Name(n.Group, n.InstanceID), w.rules.Timeout(&w.draft, n.Group))
 	require.NoError(w.t, w.entry(func(d *state.Draft) (err error) {
 		outcome, err = w.rules.Peers().ApplyShutdown(d, n, lives, clock)
 		return err

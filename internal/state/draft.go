@@ -79,6 +79,8 @@ type sideEffects struct {
 	changedReplies []string
 	// redeclared lists the groups whose workload settings this ledger entry has changed.
 	redeclared []string
+	// changedOverrides lists those of them whose model.Overrides have changed.
+	changedOverrides []string
 	// rerouted lists the groups in which a subscription has started or stopped running, or a worker has changed its
 	// address.
 	rerouted []string

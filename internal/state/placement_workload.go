@@ -1,6 +1,7 @@
 package state
 
 import (
+	"reflect"
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
@@ -52,6 +53,14 @@ func (t *Workloads) Of(group string) model.Workload {
 	return model.DefaultWorkload(group)
 }
 
+// OverridesOf implements model.Workloads.
+func (s *State) OverridesOf(group string) model.Overrides {
+	if w := s.Workloads.Get(group); w != nil {
+		return w.Overrides
+	}
+	return model.Overrides{}
+}
+
 // Declares reports whether a group's workload names a subscription.
 func (t *Workloads) Declares(group, sub string) bool {
 	return t.HasKey(t.bySubscription, group, sub, group)
@@ -60,10 +69,14 @@ func (t *Workloads) Declares(group, sub string) bool {
 // PutWorkload writes a group's workload, and queues its subscriptions for placement. If w is nil, it deletes the
 // workload.
 func (d *Draft) PutWorkload(group string, w *Workload) {
-	wasShared := d.Workloads.Of(group).Shared
+	before := d.OverridesOf(group)
 	put(d, &d.Workloads.Table, group, w)
-	if d.Workloads.Of(group).Shared != wasShared {
+	after := d.OverridesOf(group)
+	if !reflect.DeepEqual(before.Shared, after.Shared) {
 		d.enqueueSharedWork(group)
+	}
+	if !reflect.DeepEqual(before, after) {
+		d.changedOverrides = append(d.changedOverrides, group)
 	}
 	for name := range d.Placements.All(group) { // any setting may have changed
 		d.dirtyPlacements.Insert(name)
@@ -74,6 +87,9 @@ func (d *Draft) PutWorkload(group string, w *Workload) {
 	d.redeclared = append(d.redeclared, group)
 	d.enqueueAlarmedPeers(group)
 }
+
+// ChangedOverrides returns the groups whose workloads have changed a setting of model.Overrides in this entry.
+func (d *Draft) ChangedOverrides() []string { return d.changedOverrides }
 
 func (d *Draft) enqueueNames(group string, patterns []string) {
 	for _, name := range ranges.Expand(patterns) {

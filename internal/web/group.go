@@ -190,8 +190,7 @@ func (p *screen) groupSettings(w *query.Board) node {
 	defaults := model.DefaultWorkload(w.Group)
 	for _, setting := range model.WorkloadSettings() {
 		value := setting.Value(declared)
-		own, optional := value.(*time.Duration)
-		if optional && own == nil || setting.Key == "shared_subscriptions" && !declared.Shared {
+		if setting.IsUnset(declared) {
 			continue
 		}
 		if !w.Watched || !setting.OnlyPlaced || value != setting.Value(&defaults) {

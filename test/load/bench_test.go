@@ -96,7 +96,7 @@ func BenchmarkMemory(b *testing.B) {
 	const peers = 100_000
 	var costs []float64
 	o := app.Defaults()
-	o.HeartbeatTimeout = time.Hour // nobody beats twice here, and a fleet that turns stale is another measurement
+	o.HeartbeatTimeout = new(time.Hour) // nobody beats twice here, and a fleet that turns stale is another measurement
 	for b.Loop() {
 		address := serve(b, o)
 		before := heap()
@@ -125,7 +125,7 @@ func beat(b *testing.B, address string, peers int, labels ...string) {
 // BenchmarkTimeoutToWebhook reports how long after the end of its heartbeat timeout a silent peer's event arrives.
 func BenchmarkTimeoutToWebhook(b *testing.B) {
 	o := app.Defaults()
-	o.HeartbeatTimeout = 500 * time.Millisecond
+	o.HeartbeatTimeout = new(500 * time.Millisecond)
 	address := serve(b, o)
 	arrived := make(chan time.Time, 1)
 	receiver := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
@@ -139,7 +139,7 @@ func BenchmarkTimeoutToWebhook(b *testing.B) {
 	for i := 0; b.Loop(); i++ {
 		beat := time.Now()
 		post(b, address, "/v1/heartbeats", fmt.Sprintf(`{"instance_id":"worker-%d","group":"group-%d"}`, i, i))
-		waits = append(waits, float64((<-arrived).Sub(beat.Add(o.HeartbeatTimeout)).Microseconds())/1000)
+		waits = append(waits, float64((<-arrived).Sub(beat.Add(*o.HeartbeatTimeout)).Microseconds())/1000)
 	}
 	b.ReportMetric(0, "ns/op")
 	b.ReportMetric(median(waits), "ms-to-webhook")
@@ -178,14 +178,14 @@ func onEachStore(b *testing.B, benchmark func(b *testing.B, o app.Options)) {
 func BenchmarkMassEvent(b *testing.B) {
 	onEachStore(b, func(b *testing.B, o app.Options) {
 		const peers = 10_000
-		o.HeartbeatTimeout = 10 * time.Second
+		o.HeartbeatTimeout = new(10 * time.Second)
 		address := serve(b, o)
 		var took []float64
 		for b.Loop() {
 			for range 2 { // the first time, they are news
 				beat(b, address, peers)
 			}
-			due := time.Now().Add(o.HeartbeatTimeout)
+			due := time.Now().Add(*o.HeartbeatTimeout)
 			await(b, address, "/v1/peers?status=stale&limit=1", peers)
 			took = append(took, time.Since(due).Seconds())
 		}

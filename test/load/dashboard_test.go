@@ -23,7 +23,7 @@ const (
 // fleetOptions give each peer time for its turn: the whole fleet beats once in five seconds.
 func fleetOptions() app.Options {
 	o := app.Defaults()
-	o.HeartbeatTimeout = 15 * time.Second
+	o.HeartbeatTimeout = new(15 * time.Second)
 	return o
 }
 

@@ -99,7 +99,7 @@ func BenchmarkPlacedMemory(b *testing.B) {
 	const workers, batch = 100_000, 1000
 	var costs []float64
 	o := app.Defaults()
-	o.HeartbeatTimeout = time.Hour
+	o.HeartbeatTimeout = new(time.Hour)
 	for b.Loop() {
 		address := serve(b, o)
 		before := heap()

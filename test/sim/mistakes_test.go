@@ -31,8 +31,8 @@ var mistakes = []mistake{
 		"l.draft = state.Draft{State: state.New(), Recipients: l.opts.Recipients, TraceOf: l.opts.TraceOf}",
 		"if l.draft.Number == 0 {\n		l.draft = state.Draft{State: state.New(), Recipients: l.opts.Recipients, TraceOf: l.opts.TraceOf}\n	}",
 	},
-	{"a healthy peer gets no timeout", "monitor/stored.go", "	m.track(name, p)\n", ""},
-	{"a new leader starts no timeouts", "monitor/monitor.go", "m.track(name, p)", "_, _ = name, p"},
+	{"a healthy peer gets no timeout", "monitor/stored.go", "	m.track(&d.State, name, p)\n", ""},
+	{"a new leader starts no timeouts", "monitor/monitor.go", "m.track(v, name, p)", "_, _ = name, p"},
 	{
 		"a notification that is sent again drains again", "rules/peers/shutdown.go",
 		"known != nil && known.ReceivedAt.Equal(n.ReceivedAt)", "false",

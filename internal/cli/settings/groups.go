@@ -23,22 +23,6 @@ type groupSetting struct {
 // groupSettings are the keys under groups.NAME.
 func groupSettings() map[string]groupSetting {
 	all := map[string]groupSetting{
-		"heartbeat_timeout": {
-			"<duration>", "As `--heartbeat-timeout`.",
-			func(g *app.GroupOptions, s string) error {
-				d, err := spelling.Duration(s)
-				g.HeartbeatTimeout = d
-				return err
-			},
-		},
-		"shared_subscriptions": {
-			"", "Lets several healthy workers serve one subscription without a conflict.",
-			func(g *app.GroupOptions, s string) error {
-				on, err := parseSwitch(s)
-				g.SharedSubscriptions = &on
-				return err
-			},
-		},
 		"auto_assign": {
 			"<strategy>|off",
 			"Strategy for assigning unclaimed orphans: least_loaded, rendezvous or sticky. For new workers, prefer placement.",
@@ -55,23 +39,15 @@ func groupSettings() map[string]groupSetting {
 				return err
 			},
 		},
-		"disconnect_timeout": {
-			"<duration>|off", "As `--disconnect-timeout`.",
-			func(g *app.GroupOptions, s string) error {
-				d, err := parseDurationOrOff(s)
-				g.DisconnectTimeout = &d
-				return err
-			},
-		},
-		"stuck_after": {
-			"<duration>|off",
-			"As `--stuck-after`.",
-			func(g *app.GroupOptions, s string) error {
-				d, err := parseDurationOrOff(s)
-				g.StuckAfter = &d
-				return err
-			},
-		},
+	}
+	for _, o := range overrides() {
+		usage := o.Service.Help
+		if o.Service.HasFlag {
+			usage = "As `--" + o.FlagName() + "`."
+		}
+		all[o.Key] = groupSetting{o.kind(), usage, func(g *app.GroupOptions, s string) error {
+			return o.parse(&g.Overrides, s)
+		}}
 	}
 	for _, resource := range model.QuotaResources() {
 		all["max_"+string(resource)] = quotaSetting(resource)

@@ -60,7 +60,7 @@ func TestLoad_FlagsWinOverEnvironmentOverFileOverDefaults(t *testing.T) {
 	environ := []string{"COORDSVC_PEER_RETENTION=3h", "COORDSVC_MAX_DRAIN=2h", "HOME=/"}
 	got, err := load(t, file, environ, map[string]string{"max-drain": "3h"})
 	require.NoError(t, err)
-	assert.Equal(t, 20*time.Second, got.Options.HeartbeatTimeout)
+	assert.Equal(t, 20*time.Second, *got.Options.HeartbeatTimeout)
 	assert.Equal(t, 3*time.Hour, got.Options.PeerRetention)
 	assert.Equal(t, 3*time.Hour, got.Options.MaxDrain)
 	assert.Equal(t, 10_000, got.Options.JournalSize)
@@ -120,10 +120,12 @@ groups:
 	assert.Equal(t, slog.LevelWarn, o.LogLevel)
 	assert.Equal(t, map[string]app.GroupOptions{
 		"orders": {
-			HeartbeatTimeout: 5 * time.Second, SharedSubscriptions: new(true), AutoAssign: "off",
-			StuckAfter: new(time.Duration(0)),
+			Overrides: model.Overrides{
+				HeartbeatTimeout: new(5 * time.Second), Shared: new(true), StuckAfter: new(time.Duration(0)),
+			},
+			AutoAssign: "off",
 		},
-		"slow": {StuckAfter: new(20 * time.Minute)}, "empty": {},
+		"slow": {Overrides: model.Overrides{StuckAfter: new(20 * time.Minute)}}, "empty": {},
 	}, o.Groups)
 }
 
@@ -345,6 +347,6 @@ func TestDisconnectTimeoutAppliesToLifelinesOnlyIfItIsSet(t *testing.T) {
 	} {
 		c, err := load(t, file, nil, nil)
 		require.NoError(t, err)
-		assert.Equal(t, want, c.Options.LifelineTimeout, file)
+		assert.Equal(t, want, c.Options.DefaultSettings().LifelineTimeout, file)
 	}
 }

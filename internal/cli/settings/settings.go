@@ -144,14 +144,8 @@ func settings() []*setting {
 			"Keys that encrypt the secrets in the store, one on each line. Unset: no encryption.",
 			func(o *app.Options) *string { return &o.SecretKeyFile }),
 	)
+	in(sectionLiveness, groupFlags()...)
 	in(sectionLiveness,
-		duration("heartbeat-timeout",
-			"How long a worker may send no heartbeat before it is stale.",
-			func(o *app.Options) *time.Duration { return &o.HeartbeatTimeout }),
-		disconnectTimeout(),
-		durationOrOff("stuck-after",
-			"Time without progress until a worker is stuck, or a subscription is stalled.",
-			func(o *app.Options) *time.Duration { return &o.StuckAfter }),
 		duration("peer-retention", "How long a stale or terminated worker without open orphans is kept.",
 			func(o *app.Options) *time.Duration { return &o.PeerRetention }),
 		duration("max-drain", "Longest allowed drain timeout.",
@@ -304,19 +298,4 @@ func eventSettings() []*setting {
 			func(o *app.Options) *webhook.NoProxyList { return &o.Webhooks.NoProxy },
 			webhook.ParseNoProxy, func(d webhook.NoProxyList) string { return strings.Join(d, ",") }),
 	}
-}
-
-// disconnectTimeout returns the setting that controls both the disconnect timeout and the lifeline timeout, whose
-// defaults differ.
-func disconnectTimeout() *setting {
-	s := durationOrOff("disconnect-timeout",
-		"How long a worker has to reconnect. Unless you set it, a direct connection gets only 1s.",
-		func(o *app.Options) *time.Duration { return &o.DisconnectTimeout })
-	setFirst := s.set
-	s.set = func(o *app.Options, text string) error {
-		err := setFirst(o, text)
-		o.LifelineTimeout = o.DisconnectTimeout
-		return err
-	}
-	return s
 }

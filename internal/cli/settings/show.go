@@ -76,22 +76,17 @@ func (c *Config) YAML() string {
 
 func groupValues(g app.GroupOptions) [][2]string {
 	var values [][2]string
-	if g.HeartbeatTimeout != 0 {
-		values = append(values, [2]string{"heartbeat_timeout", app.ShortDuration(g.HeartbeatTimeout)})
+	for _, o := range overrides() {
+		if text := o.text(g.Overrides); text != "" {
+			values = append(values, [2]string{o.Key, text})
+		}
 	}
-	shared := g.SharedSubscriptions != nil && *g.SharedSubscriptions
-	values = append(values, [2]string{"shared_subscriptions", strconv.FormatBool(shared)})
+	slices.SortFunc(values, func(a, b [2]string) int { return strings.Compare(a[0], b[0]) })
 	if g.AutoAssign != "" {
 		values = append(values, [2]string{"auto_assign", yamlScalar(g.AutoAssign)})
 	}
 	if g.AutoAssignAfter != 0 {
 		values = append(values, [2]string{"auto_assign_after", app.ShortDuration(g.AutoAssignAfter)})
-	}
-	if g.DisconnectTimeout != nil {
-		values = append(values, [2]string{"disconnect_timeout", durationOrOffText(*g.DisconnectTimeout)})
-	}
-	if g.StuckAfter != nil {
-		values = append(values, [2]string{"stuck_after", durationOrOffText(*g.StuckAfter)})
 	}
 	for _, resource := range slices.Sorted(maps.Keys(g.Quotas)) {
 		limit := strconv.Itoa(g.Quotas[resource])

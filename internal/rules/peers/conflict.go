@@ -11,7 +11,7 @@ import (
 // UpdateConflicts records a conflict for each subscription that several healthy peers serve, and ends it once only one
 // does. A group with shared subscriptions has no conflicts.
 func (r Rules) UpdateConflicts(d *state.Draft, group string, subs []string) {
-	shared := r.With(group, d.Workloads.Of(group).TeamSettings).Shared // this entry may have changed the workload
+	shared := r.Settings(d, group).Shared
 	for _, sub := range subs {
 		var by []string
 		if !shared {
@@ -22,7 +22,7 @@ func (r Rules) UpdateConflicts(d *state.Draft, group string, subs []string) {
 		switch {
 		case c == nil && len(by) > 1:
 			d.PutConflict(&state.Conflict{
-				Group: group, Subscription: sub, Since: d.Now.UTC(), AnnounceAt: d.Now.Add(r.Timeout(group) + 1).UTC(),
+				Group: group, Subscription: sub, Since: d.Now.UTC(), AnnounceAt: d.Now.Add(r.Timeout(d, group) + 1).UTC(),
 			})
 		case c != nil && len(by) < 2:
 			d.EndConflict(name)
@@ -46,7 +46,7 @@ func rivalIDs(d *state.Draft, group, sub string) []string {
 func (r Rules) AnnounceConflicts(d *state.Draft) {
 	for old := range state.WhileRoom(d, d.Conflicts.Unannounced(d.Now)) {
 		c := *old
-		c.Announced = longestOverlap(d, &c) >= r.Timeout(c.Group)
+		c.Announced = longestOverlap(d, &c) >= r.Timeout(d, c.Group)
 		if !c.Announced {
 			c.AnnounceAt = r.afterNextHeartbeat(d, c.Group)
 		}

@@ -127,7 +127,7 @@ func (r Rules) countEnd(d *state.Draft, streak *state.CrashStreak, end *state.Pr
 			last.Incarnation = "" // so that it is subtracted only once
 		}
 	case state.EndedInOrder:
-		stillLoops := streak.IsLoop() && d.Now.Sub(last.EndedAt) < r.Timeout(streak.Group)+state.SteadyAfter
+		stillLoops := streak.IsLoop() && d.Now.Sub(last.EndedAt) < r.Timeout(d, streak.Group)+state.SteadyAfter
 		// An old version that scales down says nothing about the new one, unless that was the last worker.
 		if isLater && !stillLoops && (end.Version == last.Version || len(workersOf(d, streak)) == 0) {
 			*streak = state.CrashStreak{Group: streak.Group, Subscription: streak.Subscription}

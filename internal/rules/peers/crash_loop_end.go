@@ -74,7 +74,7 @@ func (r Rules) reviewStreak(d *state.Draft, streak *state.CrashStreak) (over boo
 // for the workers to reach the new leader.
 func (r Rules) goneAt(d *state.Draft, streak *state.CrashStreak) time.Time {
 	wait := min(2*streak.LongestPause+state.SteadyAfter, longestPause)
-	noticedWithin := r.Timeout(streak.Group) + state.SteadyAfter
+	noticedWithin := r.Timeout(d, streak.Group) + state.SteadyAfter
 	return model.Later(streak.Last.EndedAt.Add(max(wait, noticedWithin)), d.QuietUntil)
 }
 
@@ -96,7 +96,7 @@ func (r Rules) isStableOrSchedule(d *state.Draft, streak *state.CrashStreak, p *
 
 // afterNextHeartbeat returns a time by which a living worker of a group has sent another heartbeat.
 func (r Rules) afterNextHeartbeat(d *state.Draft, group string) time.Time {
-	return d.Now.Add(r.Timeout(group)/3 + 1).UTC()
+	return d.Now.Add(r.Timeout(d, group)/3 + 1).UTC()
 }
 
 // isStableSince reports whether a worker has kept sending heartbeats for a minute since the given time. It uses the

@@ -182,11 +182,11 @@ func (r Rules) shouldRejoin(d *state.Draft, p *state.Peer, hb *model.Heartbeat, 
 		return false
 	}
 	arrived := d.Now.Add(-seen.Waited)
-	third := r.Timeout(p.Group) / 3
+	third := r.Timeout(d, p.Group) / 3
 	// An idle peer becomes healthy again if it is still sending heartbeats well after its drain ended. A standby worker
 	// is always idle, so the rules cannot wait for it to report work.
 	if !hasWork(hb) {
-		outlivedFinish := p.Drain.Final && arrived.Sub(p.Drain.FinishedAt) >= r.Timeout(p.Group)
+		outlivedFinish := p.Drain.Final && arrived.Sub(p.Drain.FinishedAt) >= r.Timeout(d, p.Group)
 		outlivedNotice := p.Drain.Unconfirmed && len(p.Serves) == 0 && arrived.Sub(p.Drain.Deadline) >= third
 		return outlivedFinish || outlivedNotice
 	}

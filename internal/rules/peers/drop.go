@@ -55,7 +55,7 @@ func addDrops(d *state.Draft, p *state.Peer, subs []string, due time.Time) {
 // RecordDrop records that a peer has given up a subscription which it never reported.
 func (r Rules) RecordDrop(d *state.Draft, old *state.Peer, sub string) {
 	p := *old
-	addDrops(d, &p, []string{sub}, d.Now.Add(r.Timeout(p.Group)))
+	addDrops(d, &p, []string{sub}, d.Now.Add(r.Timeout(d, p.Group)))
 	putPeer(d, &p)
 }
 
@@ -65,7 +65,7 @@ func (r Rules) RecordDrop(d *state.Draft, old *state.Peer, sub string) {
 func (r Rules) dropUnreported(d *state.Draft, old, p *state.Peer) {
 	gone := state.Without(old.Serves, p.Serves)
 	own := state.Without(gone, slices.Collect(maps.Keys(old.YieldRanks)))
-	addDrops(d, p, own, d.Now.Add(r.Timeout(p.Group)))
+	addDrops(d, p, own, d.Now.Add(r.Timeout(d, p.Group)))
 	addDrops(d, p, state.Without(gone, own), d.Now)
 }
 

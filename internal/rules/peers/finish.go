@@ -33,7 +33,7 @@ func markFinished(d *state.Draft, p *state.Peer) {
 // of its work. Such a notification must not start a second drain, which would delay the next owner.
 func (r Rules) followsFinished(d *state.Draft, p *state.Peer, n *model.Shutdown) bool {
 	done := p.Drain.FinishedAt
-	return !done.IsZero() && len(p.Reported) == 0 && (n.Incarnation != "" || d.Now.Sub(done) < r.Timeout(p.Group))
+	return !done.IsZero() && len(p.Reported) == 0 && (n.Incarnation != "" || d.Now.Sub(done) < r.Timeout(d, p.Group))
 }
 
 // mergeFinal merges a process's final shutdown notification into its running drain. The drain keeps its original
@@ -67,7 +67,7 @@ func (r Rules) isLateHeartbeat(d *state.Draft, p *state.Peer, hb *model.Heartbea
 		hb.Timestamp.IsZero() {
 		return false
 	}
-	if d.Now.Sub(model.Later(p.Drain.ReceivedAt, p.Drain.FinishedAt)) >= r.Timeout(p.Group) {
+	if d.Now.Sub(model.Later(p.Drain.ReceivedAt, p.Drain.FinishedAt)) >= r.Timeout(d, p.Group) {
 		return false
 	}
 	sentInDrain := p.Drain.Final && !sentAt.IsZero() && sentAt.Before(p.Drain.FinishedAt)

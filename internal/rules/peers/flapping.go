@@ -37,7 +37,7 @@ func (r Rules) orphanDelay(d *state.Draft, p *state.Peer) (until time.Time) {
 	}
 	times := min(model.MaxFlappingDelay, 1<<min(p.DelayCount, 8))
 	p.DelayCount++
-	return model.Later(until, d.Now.Add(time.Duration(times)*r.Timeout(p.Group)).UTC())
+	return model.Later(until, d.Now.Add(time.Duration(times)*r.Timeout(d, p.Group)).UTC())
 }
 
 // EndFlapping clears the flapping mark of peers that have had no recovery for ten minutes.

@@ -70,7 +70,7 @@ func (r Rules) ApplyHeartbeat(d *state.Draft, hb *model.Heartbeat, alive bool, s
 		supersede(&p, hb.Incarnation, hb.Timestamp)
 		p.Crashes = nil
 		// The old process's crash counts now that it has a successor.
-		queueCrash(d, old, r.endOfStale(old), slices.Concat(old.Serves, old.Dropped()))
+		queueCrash(d, old, r.endOfStale(d, old), slices.Concat(old.Serves, old.Dropped()))
 		p.StartedAt = d.Now.UTC()
 		// After a problem, the peer must emit events again, so that its recovery is visible.
 		p.Transient = hb.Transient && departsInOrder(old)
@@ -142,7 +142,7 @@ func (r Rules) applyReport(d *state.Draft, p *state.Peer, hb *model.Heartbeat, n
 func (r Rules) ExpirePeer(d *state.Draft, name string, since time.Time) {
 	old := d.Peers.Get(name)
 	// If this leader has never heard the peer, the record's LastSeen may be hours old.
-	d.PreviousHeartbeat = cmp.Or(since, d.Now.Add(-r.Timeout(state.GroupOf(name))))
+	d.PreviousHeartbeat = cmp.Or(since, d.Now.Add(-r.Timeout(d, state.GroupOf(name))))
 	defer func() { d.PreviousHeartbeat = time.Time{} }()
 	switch {
 	case old == nil:

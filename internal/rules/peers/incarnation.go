@@ -32,7 +32,7 @@ func IsEarlierIncarnation(p *state.Peer, incarnation string) bool {
 func (r Rules) recordIDConflict(d *state.Draft, old *state.Peer, hb *model.Heartbeat) {
 	p := *old
 	now := d.Now.UTC()
-	again := HasIDConflict(old, now, r.Timeout(p.Group))
+	again := HasIDConflict(old, now, r.Timeout(d, p.Group))
 	late := hb.Timestamp.IsZero() || !p.RestartStamp.IsZero() && hb.Timestamp.After(p.RestartStamp)
 	confirmed := again && old.IDConflict.Confirmed
 	p.IDConflict = &state.IDConflict{Incarnation: hb.Incarnation, LastSeen: now, Confirmed: confirmed || late || again}

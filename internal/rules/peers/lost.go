@@ -8,7 +8,7 @@ import (
 // updateYieldRanks updates p.YieldRanks, which marks the subscriptions that p must give up because another peer has
 // taken them over. Pass in before the subscriptions that p served before this heartbeat.
 func (r Rules) updateYieldRanks(d *state.Draft, p *state.Peer, before []string) {
-	if r.Shared(p.Group) || p.IsReplacement() {
+	if r.Settings(d, p.Group).Shared || p.IsReplacement() {
 		return
 	}
 	served := state.Set(before)
@@ -91,7 +91,7 @@ func (r Rules) LostSubscriptions(s *state.State, p *state.Peer, hb *model.Heartb
 		return lostByReplacement(s, p, hb)
 	}
 	earlier := IsEarlierIncarnation(p, hb.Incarnation)
-	if p == nil || !earlier && !p.Gone() && len(p.YieldRanks) == 0 || r.Shared(p.Group) {
+	if p == nil || !earlier && !p.Gone() && len(p.YieldRanks) == 0 || r.Settings(s, p.Group).Shared {
 		return nil
 	}
 	onlyDrains := !earlier && len(p.YieldRanks) == 0 && p.Status != model.StatusTerminated

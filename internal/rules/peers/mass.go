@@ -24,7 +24,7 @@ func (r Rules) DetectMassStaleness(d *state.Draft, group string, names []string)
 	if old != nil && !old.DelayedUntil.IsZero() {
 		return
 	}
-	end := d.Now.Add(r.Timeout(group)).UTC()
+	end := d.Now.Add(r.Timeout(d, group)).UTC()
 	w := state.StaleGroup{Group: group, Until: end}
 	if old != nil {
 		w = *old

@@ -77,11 +77,11 @@ func exitKindOf(p *state.Peer) state.ExitKind {
 
 // endOfStale returns the crash of a stale peer, or nil if the peer is not stale. If it crashed during a failover, its
 // LastSeen may be hours too early, so its lifetime is estimated from the timeout.
-func (r Rules) endOfStale(p *state.Peer) *state.ProcessEnd {
+func (r Rules) endOfStale(d *state.Draft, p *state.Peer) *state.ProcessEnd {
 	if p.Status != model.StatusStale {
 		return nil
 	}
-	return new(processEnd(p, exitKindOf(p), p.LastSeen, model.Later(p.LastSeen, p.Since.Add(-r.Timeout(p.Group)))))
+	return new(processEnd(p, exitKindOf(p), p.LastSeen, model.Later(p.LastSeen, p.Since.Add(-r.Timeout(d, p.Group)))))
 }
 
 // processEnd describes the end of a peer's process, which may have lived until some time after it was last heard.

@@ -54,7 +54,7 @@ func ReplacedDeadline(d *state.Draft, r *state.ReplacedProcess) time.Time {
 // RecordReplacedDisconnect records that the connection of a replaced process has broken. It counts as crashed unless it
 // reconnects within the disconnect timeout.
 func (r Rules) RecordReplacedDisconnect(d *state.Draft, who model.PeerKey, incarnation string) {
-	within := r.DisconnectTimeout(who.Group)
+	within := r.Settings(d, who.Group).DisconnectTimeout
 	if within > 0 && !d.Workloads.Of(who.Group).StopWhenCutOff {
 		editReplaced(d, d.Peers.Get(state.PeerName(who)), incarnation, func(replaced *state.ReplacedProcess) {
 			replaced.Deadline = model.Earlier(replaced.Deadline, d.Now.Add(within)).UTC()
@@ -74,7 +74,7 @@ func (r Rules) recordReplacedHeartbeat(d *state.Draft, hb *model.Heartbeat) {
 		informed := uint64(hb.Follows) >= replaced.Revision
 		replaced.Stopping = true
 		replaced.Stopped = informed && len(hb.Subscriptions)+len(hb.Pending) == 0
-		replaced.Deadline = d.Now.Add(r.Timeout(hb.Group)).UTC()
+		replaced.Deadline = d.Now.Add(r.Timeout(d, hb.Group)).UTC()
 	})
 }
 

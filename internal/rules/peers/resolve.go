@@ -111,7 +111,7 @@ func (r Rules) resolveTakenOver(d *state.Draft, p *state.Peer, dirty func(string
 			by[o.Subscription] = claimant(d, model.SubscriptionKey{Group: p.Group, Subscription: o.Subscription})
 		}
 	}
-	queueCrash(d, p, r.endOfStale(p), slices.Sorted(maps.Keys(by)))
+	queueCrash(d, p, r.endOfStale(d, p), slices.Sorted(maps.Keys(by)))
 	claimants := slices.Compact(slices.Sorted(maps.Values(by)))
 	for _, who := range claimants {
 		takenByThem := func(o *state.Orphan) bool {

@@ -66,7 +66,7 @@ func (r Rules) peerToEvictForMemory(d *state.Draft) *state.Peer {
 	largest, bytes := d.Usage.Largest(model.ResourceMemory)
 	if use.Fill > criticalMemoryFill && int64(bytes) > use.Limit/10 {
 		return oldestCrashed(d, largest, func(p *state.Peer) bool {
-			mayBeLate := p.Placement != nil || p.LastSeen.Sub(p.FirstSeen) > r.Timeout(p.Group)/2
+			mayBeLate := p.Placement != nil || p.LastSeen.Sub(p.FirstSeen) > r.Timeout(d, p.Group)/2
 			return !mayBeLate || d.Now.Sub(p.Since) > minRetention
 		})
 	}

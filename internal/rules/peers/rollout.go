@@ -237,7 +237,7 @@ func countRunChange(r *state.Rollout, c *state.RunChange) {
 
 // missesHeartbeats reports whether an outage of the store or the bus has just cost a group more than one heartbeat.
 func (r Rules) missesHeartbeats(d *state.Draft, group string) bool {
-	interval := r.Timeout(group) / 3
+	interval := r.Timeout(d, group) / 3
 	if bus := d.BusAlarms.Current(); bus != nil {
 		return d.Peers.OverBus(group) > 0 && cmp.Or(bus.BackAt, d.Now).Sub(bus.Since) > interval
 	}

@@ -41,7 +41,7 @@ func (r Rules) ApplyShutdown(
 	}
 	p := *old
 	drain := newDrain(d, &p, n, clock)
-	if r.isObsolete(&p, n, drain, alive, clock) {
+	if r.isObsolete(d, &p, n, drain, alive, clock) {
 		recordReplacedShutdown(d, n)
 		return model.OutcomeIgnoredStale, nil
 	}
@@ -49,7 +49,7 @@ func (r Rules) ApplyShutdown(
 	// starts.
 	drain.Deadline = model.Representable(model.Earlier(deadline(d, n, drain, clock), r.latestDeadline(d))).UTC()
 	// If the peer has just restarted, a notification without an incarnation may come from its previous process.
-	drain.Unconfirmed = n.OnBehalf || n.Incarnation == "" && d.Now.Sub(p.StartedAt) < r.Timeout(p.Group)
+	drain.Unconfirmed = n.OnBehalf || n.Incarnation == "" && d.Now.Sub(p.StartedAt) < r.Timeout(d, p.Group)
 	finished := provesFinished(&p, n, drain)
 	outcome := model.OutcomeMerged
 	switch live := p.Drain; {
@@ -69,7 +69,7 @@ func (r Rules) ApplyShutdown(
 		var due time.Time
 		p.Serves = withinGrant(old, n.Subscriptions)
 		if len(p.Serves) > 0 {
-			due = d.Now.Add(r.Timeout(p.Group))
+			due = d.Now.Add(r.Timeout(d, p.Group))
 		}
 		if !old.Gone() {
 			addDrops(d, &p, state.Without(old.Serves, p.Serves), due)
@@ -129,7 +129,9 @@ func newDrain(d *state.Draft, p *state.Peer, n *model.Shutdown, clock model.Cloc
 // isObsolete reports whether a shutdown notification must be ignored. Duplicates are ignored, and so are notifications
 // from a replaced process. A notification is also ignored if the peer was still sending heartbeats long after the
 // announced end of the drain.
-func (r Rules) isObsolete(p *state.Peer, n *model.Shutdown, drain *state.Drain, alive bool, clock model.Clock) bool {
+func (r Rules) isObsolete(
+	d *state.Draft, p *state.Peer, n *model.Shutdown, drain *state.Drain, alive bool, clock model.Clock,
+) bool {
 	if isSuperseded(p, n.Incarnation, n.InitiatedAt, alive) || predatesProcess(p, n, clock) {
 		return true
 	}
@@ -149,7 +151,7 @@ func (r Rules) isObsolete(p *state.Peer, n *model.Shutdown, drain *state.Drain, 
 		return true
 	}
 	return !n.HasDrainTimeout && !clock.Newest.IsZero() &&
-		clock.Newest.Sub(drain.ExpectedCompletionAt) > r.Timeout(p.Group)
+		clock.Newest.Sub(drain.ExpectedCompletionAt) > r.Timeout(d, p.Group)
 }
 
 func sameProcess(a, b *state.Drain) bool {

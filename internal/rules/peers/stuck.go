@@ -29,7 +29,7 @@ func (r Rules) isStillStuck(d *state.Draft, p *state.Peer, hb *model.Heartbeat) 
 	if p.Stuck == nil || !hb.HasProgress || hb.InFlightCount <= 0 || hb.Progress != p.Stuck.Progress {
 		return false
 	}
-	after := r.StuckAfter(p.Group)
+	after := r.Settings(d, p.Group).StuckAfter
 	return d.Workloads.Of(p.Group).StuckAfter == nil || after > 0 && d.Now.Sub(p.Stuck.Since) >= after
 }
 

@@ -14,17 +14,17 @@ import (
 // the reply.
 
 // TimeoutOf returns the heartbeat timeout that applies to a peer.
-func (r Rules) TimeoutOf(p *state.Peer) time.Duration {
-	return max(r.Timeout(p.Group), r.knownTimeout(p))
+func (r Rules) TimeoutOf(s model.Workloads, p *state.Peer) time.Duration {
+	return max(r.Timeout(s, p.Group), r.knownTimeout(p))
 }
 
 func (r Rules) knownTimeout(p *state.Peer) time.Duration {
-	return cmp.Or(p.KnownTimeout, r.With(p.Group, model.TeamSettings{}).HeartbeatTimeout)
+	return cmp.Or(p.KnownTimeout, r.Configured(p.Group).HeartbeatTimeout)
 }
 
 // TimeoutNeedsUpdate reports whether a heartbeat would change the record of which timeout the worker has been told.
-func (r Rules) TimeoutNeedsUpdate(p *state.Peer, hb *model.Heartbeat) bool {
-	timeout := r.Timeout(p.Group)
+func (r Rules) TimeoutNeedsUpdate(s *state.State, p *state.Peer, hb *model.Heartbeat) bool {
+	timeout := r.Timeout(s, p.Group)
 	if next := p.NextTimeout; next != nil {
 		return next.Timeout != timeout || uint64(hb.Follows) >= next.Revision
 	}

@@ -38,7 +38,7 @@ func (r Rules) RecordRefusal(d *state.Draft, refused *model.MessageError) {
 		return
 	}
 	record := &state.RefusedMessage{
-		MessageError: *refused, At: d.Now.UTC(), Until: d.Now.Add(r.Timeout(refused.Group) + RefusalKeptFor).UTC(),
+		MessageError: *refused, At: d.Now.UTC(), Until: d.Now.Add(r.Timeout(d, refused.Group) + RefusalKeptFor).UTC(),
 		Unlisted: d.Peers.Get(state.Name(refused.Group, refused.InstanceID)) == nil,
 	}
 	d.PutRefusal(record.Name(), record)

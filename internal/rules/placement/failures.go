@@ -30,7 +30,7 @@ func (o *placementUpdate) crash(p *state.Peer) {
 	}
 	o.setRunEnd(model.RunCrashed, cause)
 	run := o.recordRun(model.Later(p.LastSeen, p.DisconnectedAt))
-	if o.Phase == model.PhaseStarting && o.r.diedBy(p).Before(o.Since) {
+	if o.Phase == model.PhaseStarting && o.r.diedBy(o.d, p).Before(o.Since) {
 		// It was already dead at the grant: workers that die together time out one by one, and meanwhile get each
 		// other's work.
 		return
@@ -72,8 +72,8 @@ func (o *placementUpdate) loadBeforeCrashes(crash *failures.BadRun) int {
 
 // diedBy returns the latest time at which a crashed worker can have died: when its connection closed, or when its next
 // heartbeat was overdue.
-func (r Rules) diedBy(p *state.Peer) time.Time {
-	overdue := p.LastSeen.Add(r.Timeout(p.Group) / 2)
+func (r Rules) diedBy(d *state.Draft, p *state.Peer) time.Time {
+	overdue := p.LastSeen.Add(r.Timeout(d, p.Group) / 2)
 	if p.DisconnectedAt.Before(p.LastSeen) {
 		return overdue
 	}

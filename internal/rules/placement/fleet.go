@@ -100,7 +100,7 @@ func (r Rules) sizeBeforeCrash(d *state.Draft, group string) int {
 			last = p
 		}
 	}
-	if last.Drain != nil || d.Now.Sub(leftAt(last)) >= r.Timeout(group) {
+	if last.Drain != nil || d.Now.Sub(leftAt(last)) >= r.Timeout(d, group) {
 		return 0
 	}
 	var joins, leaves []time.Time
@@ -109,7 +109,7 @@ func (r Rules) sizeBeforeCrash(d *state.Draft, group string) int {
 		if !p.Gone() && p.FirstSeen.Before(leftAt(last)) { // it is the first worker to return after a network outage
 			left = leftAt(last)
 		}
-		if p.Placement != nil && leftAt(last).Sub(left) < r.Timeout(group) {
+		if p.Placement != nil && leftAt(last).Sub(left) < r.Timeout(d, group) {
 			joins = append(joins, p.FirstSeen)
 			leaves = append(leaves, left)
 		}

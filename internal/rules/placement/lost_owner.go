@@ -12,9 +12,9 @@ import (
 // silenceBeforeStop returns how long a worker that sends no heartbeat counts as running.
 func (r Rules) silenceBeforeStop(d *state.Draft, group string) time.Duration {
 	if d.Workloads.Of(group).StopWhenCutOff {
-		return r.Timeout(group) + cutOffMargin
+		return r.Timeout(d, group) + cutOffMargin
 	}
-	return r.Timeout(group)
+	return r.Timeout(d, group)
 }
 
 // cutOffMargin is extra time for a worker that has lost its connection to stop its subscriptions. It is added to the
@@ -90,7 +90,7 @@ func (o *placementUpdate) lostOwnerStopsBy(timedOut bool) time.Time {
 	case !known:
 		silence := o.r.silenceBeforeStop(o.d, o.Group)
 		if p := o.peer(o.Owner.ID); p != nil { // the old process may not know that the timeout is shorter now
-			silence += peers.Rules{Config: o.r.Config}.TimeoutOf(p) - o.r.Timeout(o.Group)
+			silence += peers.Rules{Config: o.r.Config}.TimeoutOf(o.d, p) - o.r.Timeout(o.d, o.Group)
 		}
 		return o.d.Now.Add(silence)
 	case o.workload.StopWhenCutOff:

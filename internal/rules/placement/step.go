@@ -114,7 +114,7 @@ func resetStep(old *state.Step) *state.Step {
 // StallLimit returns how long a handler may show no progress before it counts as stalled, or 0 for no limit. step is
 // nil for a handler that runs its own loop.
 func (r Rules) StallLimit(s *state.State, group string, step *state.Step) time.Duration {
-	stuckAfter := r.StuckAfter(group)
+	stuckAfter := r.Settings(s, group).StuckAfter
 	switch within := s.Workloads.Of(group).ReportWithin; {
 	case within > 0:
 		return within

@@ -28,7 +28,7 @@ func (o *placementUpdate) updatePostponedStall() {
 	if stall != nil && stall.Postponed && (step == nil || step.Errors == 0) {
 		peers.EndStall(o.d, stall)
 	}
-	stuckAfter := o.r.StuckAfter(o.Group)
+	stuckAfter := o.r.Settings(o.d, o.Group).StuckAfter
 	if stuckAfter <= 0 || !postponesRetry(step, max(longestRetryAfter, stuckAfter)) {
 		return
 	}

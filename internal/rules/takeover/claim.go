@@ -60,7 +60,7 @@ func (r Rules) Claim(
 	}
 	c.ID = d.ID("clm")
 	if claimant == nil {
-		c.HeartbeatDeadline = d.Now.Add(r.Timeout(k.Group)).UTC()
+		c.HeartbeatDeadline = d.Now.Add(r.Timeout(d, k.Group)).UTC()
 	}
 	data := model.EventData{
 		Group: k.Group, Claimant: id, Subscriptions: []string{k.Subscription}, Uncovered: []string{k.Subscription},
@@ -100,7 +100,7 @@ func (r Rules) ReadyAt(s *state.State, c *state.Claim) (at time.Time) {
 		if p.Overdue {
 			return at
 		}
-		at = p.Since.Add(r.Timeout(p.Group))
+		at = p.Since.Add(r.Timeout(s, p.Group))
 	}
 	if p := s.Peers.LastToLeave(c.Group, c.Subscription, model.StatusDraining); p != nil {
 		at = model.Later(at, p.Drain.Deadline)

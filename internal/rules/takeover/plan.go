@@ -23,7 +23,7 @@ const (
 func (r Rules) AwaitedAssignment(s *state.State, now time.Time, group, subscription string) *state.Assignment {
 	for id := range s.Assignments.Of(group, subscription) {
 		a := s.Assignments.Get(id)
-		if !a.Open() && now.Sub(a.EndedAt) >= r.Timeout(group) {
+		if !a.Open() && now.Sub(a.EndedAt) >= r.Timeout(s, group) {
 			continue
 		}
 		if target := s.Peers.Get(state.Name(group, a.Target)); target == nil && a.Open() ||

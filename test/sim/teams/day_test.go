@@ -157,7 +157,7 @@ func (d *day) setUp() {
 	w.AlertAfter = d.AlertAfter
 	w.DismissAfter = d.DismissAfter
 	if d.SetsUpItself {
-		w.TeamSettings = model.TeamSettings{Shared: d.Shared, HeartbeatTimeout: &d.Timeout}
+		w.Overrides = model.Overrides{Shared: &d.Shared, HeartbeatTimeout: &d.Timeout}
 	}
 	for slot := range d.Size {
 		if d.Declared {
