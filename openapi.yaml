@@ -6740,6 +6740,7 @@ components:
         version: {type: string, description: 'The worker''s label `version`, in `run.failed`.'}
         end: {type: string, description: 'In `run.failed`: `failed` or `crashed`. More may be added.'}
         detail: {type: string, description: 'The error of the first handler, in `run.failed`. In `subscription.orphaned`, the crashes or the refused heartbeats that have caused it.'}
+        crash_loop: {type: boolean, description: 'True in a `subscription.orphaned` about workers that keep crashing.'}
         swings: {type: integer, minimum: 0, description: 'The number of recoveries from staleness, in `peer.flapping`.'}
         identity: {type: string, description: 'In `leader.changed`.'}
         previous_identity: {type: string, description: 'The previous leader, in `leader.changed`.'}

@@ -100,6 +100,8 @@ type Snapshot struct {
 	// Isolated is true if no heartbeat was answered for longer than the heartbeat timeout. The service may have
 	// marked this worker stale, and moved its subscriptions.
 	Isolated bool
+	// HeartbeatTimeout is the group's timeout, or the default before the first response.
+	HeartbeatTimeout time.Duration
 	// Draining is true once the worker has begun to shut down.
 	Draining bool
 }
@@ -207,6 +209,7 @@ func (w *Worker) Snapshot() Snapshot {
 	defer w.mu.Unlock()
 	s := w.state.seen
 	s.Isolated = time.Since(s.AnsweredAt) > w.state.timeout
+	s.HeartbeatTimeout = w.state.timeout
 	s.Draining = w.state.departure != nil
 	return s
 }

@@ -1008,6 +1008,9 @@ type EventData struct {
 	// CoveredBy Maps a subscription to the healthy workers that report it. It names at most 20, and fewer if there are many subscriptions.
 	CoveredBy *map[string][]string `json:"covered_by,omitempty"`
 
+	// CrashLoop True in a `subscription.orphaned` about workers that keep crashing.
+	CrashLoop *bool `json:"crash_loop,omitempty"`
+
 	// Deadline The end of the drain window.
 	Deadline *time.Time `json:"deadline,omitempty"`
 

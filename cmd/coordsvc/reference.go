@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/coordsvc/coordsvc/internal/cli/settings"
+	"github.com/coordsvc/coordsvc/internal/webhook"
 )
 
 // buildTimeCommands returns the commands that generate the man pages and the reference pages. They need the program's
@@ -20,7 +21,12 @@ import (
 func buildTimeCommands() []*cobra.Command {
 	parent := &cobra.Command{Use: "reference", Short: "Write the reference from the code", Hidden: true}
 	parent.AddCommand(manCommand(), pageCommand("configuration", configurationPage),
-		pageCommand("events", eventsPage), pageCommand("errors", errorsPage),
+		pageCommand("events", eventsPage), pageCommand("errors", errorsPage), &cobra.Command{
+			Use: "event-schema", RunE: func(cmd *cobra.Command, _ []string) error {
+				_, err := fmt.Fprintln(cmd.OutOrStdout(), webhook.EventSchema())
+				return err
+			},
+		},
 		pageCommand("api", apiPage), pageCommand("metrics", metricsPage), pageCommand("limits", limitsPage),
 		pageCommand("commands", func() (any, error) { return commandsPage(parent.Root()) }))
 	return []*cobra.Command{parent}

@@ -93,7 +93,9 @@ func startChild(o *Options, environ []string) (*child, error) {
 	spec.AfterKeeper = syscall.SIGKILL
 	if !o.Managed() {
 		spec.AfterKeeper = spec.StopSignal
-		spec.AfterAgent = spec.DrainTimeout
+		// The last heartbeat may be a third of the timeout old, and another worker may start once that has passed.
+		timeout := cmp.Or(o.heartbeatTimeout, model.DefaultConfig().Default.HeartbeatTimeout)
+		spec.AfterAgent = min(spec.DrainTimeout, timeout*3/5)
 		if o.Overstay {
 			spec.AfterAgent = -1
 		}

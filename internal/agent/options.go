@@ -76,6 +76,8 @@ type Options struct {
 
 	// terminate acts like a first SIGTERM. Run sets it.
 	terminate func()
+	// heartbeatTimeout is that of the group, or 0 if it is not known when the child starts.
+	heartbeatTimeout time.Duration
 }
 
 // DefaultOptions returns the defaults of `coordsvc agent`.

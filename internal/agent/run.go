@@ -84,7 +84,7 @@ func Run(ctx context.Context, o Options) (int, error) {
 		}
 	}
 	if err := a.begin(ctx, life, o.Worker); err != nil || a.child == nil {
-		return 0, err
+		return a.end.exitCode(), err
 	}
 	var watching sync.WaitGroup
 	watching.Go(func() { a.watchState(life) })

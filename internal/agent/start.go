@@ -34,6 +34,7 @@ func (a *agent) begin(ctx, life context.Context, w client.Options) (err error) {
 	departure := client.Departure{Intent: client.Maintenance}
 	if err == nil && len(subs) > 0 {
 		environ := append(slices.Clip(a.environ), envSubscriptions+"="+joinNames(subs))
+		a.opts.heartbeatTimeout = a.worker.Snapshot().HeartbeatTimeout
 		if a.child, err = startChild(&a.opts, environ); err == nil {
 			for _, s := range early {
 				a.child.signal(s)
@@ -92,6 +93,9 @@ func (a *agent) awaitTurn(ctx context.Context, wanted []string) (subs []string, 
 			}
 			early = append(early, s)
 		case <-done:
+			if ctx.Err() != nil {
+				a.end.signal = syscall.SIGTERM // not a success, so that a supervisor can start the agent elsewhere
+			}
 			if ctx.Err() != nil || a.worker.Snapshot().Draining {
 				return nil, nil, nil
 			}

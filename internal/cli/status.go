@@ -42,23 +42,15 @@ open alarm) or down (it is degraded, and nothing runs).`,
 			return err
 		}
 		if groups != nil {
-			if sum.Alarms, err = fetchSuspension(ctx, client); err != nil {
+			service, err := get[rest.Summary](ctx, client, "/v1/summary")
+			if err != nil {
 				return err
 			}
+			service.Groups = sum.Groups
+			sum = &service
 		}
 		return checkStatus(sum, groups)
 	})
-}
-
-// fetchSuspension returns the alarm detection.suspended if it is open, because a group's health is then unknown.
-func fetchSuspension(ctx context.Context, client *clientFlags) (*[]rest.Alarm, error) {
-	sum, err := get[rest.Summary](ctx, client, "/v1/summary")
-	if err != nil {
-		return nil, err
-	}
-	return new(slices.DeleteFunc(wire.Value(sum.Alarms), func(a rest.Alarm) bool {
-		return a.Type != string(model.EventDetectionSuspended)
-	})), nil
 }
 
 // withUnreadyParts adds the replicas' readiness problems to a failed call's error, which distinguishes an outage of the
@@ -100,9 +92,8 @@ func checkStatus(sum *rest.Summary, wanted []string) error {
 		}
 	}
 	for _, alarm := range wire.Value(sum.Alarms) {
-		busIsBack := alarm.Type == string(model.EventBusUnavailable) && !sum.CrashDetectionSuspended
-		if busIsBack || alarm.Type == string(model.EventDetectionSuspended) {
-			findings = append(findings, "crashes may go unnoticed")
+		if spec := model.EventType(alarm.Type).Spec().Alarm; spec != nil && spec.FailsCheck != "" {
+			findings = append(findings, spec.FailsCheck)
 		}
 	}
 	if isTrue(sum.ReachesNobody) {
@@ -121,7 +112,7 @@ func checkStatus(sum *rest.Summary, wanted []string) error {
 	if findings == nil {
 		return nil
 	}
-	return &exitError{exitUnhealthy, errors.New(strings.Join(findings, ", "))}
+	return &exitError{exitUnhealthy, errors.New(strings.Join(model.RemoveDuplicates(findings), ", "))}
 }
 
 func printStatus(ctx context.Context, client *clientFlags) (*rest.Summary, error) {
@@ -153,7 +144,7 @@ func printStatus(ctx context.Context, client *clientFlags) (*rest.Summary, error
 // warnOfService prints the problems of coordsvc itself that are not shown with one of its dependencies.
 func warnOfService(s *streams, sum *rest.Summary) {
 	for _, alarm := range wire.Value(sum.Alarms) {
-		if t := model.EventType(alarm.Type); t == model.EventDetectionSuspended || t == model.EventWebhookBroken {
+		if spec := model.EventType(alarm.Type).Spec().Alarm; spec != nil && spec.Banner.Title != "" {
 			s.warnf("%s", printableReason(alarm.Reason))
 		}
 	}

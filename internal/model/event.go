@@ -102,27 +102,6 @@ const (
 	EventWebhookTest EventType = "webhook.test"
 )
 
-// EventTypes lists every event type that can appear in the journal, in the order of the documentation.
-func EventTypes() []EventType {
-	return []EventType{
-		EventPeerJoined, EventPeerDraining, EventPeerTerminated, EventPeerStale, EventPeerRecovered,
-		EventPeerRejoined, EventPeerRemoved, EventPeerIDConflict, EventPeerStuck, EventPeerStuckEnded,
-		EventPeerFlapping, EventPeerFlappingEnded, EventPeerDrainRequested, EventPeerDrainRequestEnded,
-		EventOrphanDetected, EventOrphanEscalated, EventOrphanClaimed, EventOrphanResolved,
-		EventSubscriptionConflict, EventSubscriptionConflictResolved, EventSubscriptionUnserved,
-		EventSubscriptionServed, EventSubscriptionStalled, EventSubscriptionStallEnded, EventSubscriptionPaused,
-		EventSubscriptionResumed, EventSubscriptionOrphaned, EventSubscriptionOrphanedEnded, EventSubscriptionOverdue,
-		EventSubscriptionOverdueEnded, EventSubscriptionStuck, EventSubscriptionStuckEnded,
-		EventRolloutFailing, EventRolloutFailingEnded, EventSubscriptionRewound, EventSubscriptionRewoundEnded,
-		EventSubscriptionUnsaved, EventSubscriptionUnsavedEnded, EventRunFailed,
-		EventAssignmentCreated, EventAssignmentDelivered, EventAssignmentAcknowledged, EventAssignmentExpired,
-		EventGroupMassStaleness, EventGroupMassStalenessEnded, EventLeaderChanged, EventStoreRolledBack,
-		EventStoreFilling, EventStoreFillingEnded, EventBusUnavailable, EventBusUnavailableEnded,
-		EventDetectionSuspended, EventDetectionSuspendedEnded, EventWebhookBroken, EventWebhookBrokenEnded,
-		EventWebhookDisabled,
-	}
-}
-
 // Event is a notification about a change. It has the same form in the API, the event stream, the dashboard, webhooks
 // and the log. Its ID is unique, and stays the same when the event is delivered again.
 type Event struct {
@@ -202,6 +181,8 @@ type EventData struct {
 	Version string `json:"version,omitempty"`
 	End     RunEnd `json:"end,omitempty"`
 	Detail  string `json:"detail,omitempty"`
+	// CrashLoop is true in a subscription.orphaned about workers that keep crashing.
+	CrashLoop bool `json:"crash_loop,omitempty"`
 
 	// Identity and PreviousIdentity are set in leader.changed.
 	Identity         string `json:"identity,omitempty"`

@@ -9,6 +9,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/rules/health"
+	"github.com/coordsvc/coordsvc/internal/rules/notify"
 	"github.com/coordsvc/coordsvc/internal/rules/peers"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
@@ -102,7 +104,11 @@ func TestReplace_StartsByHowTheFormerWorkerHasLeft(t *testing.T) {
 		}, never, never},
 		"a replacement runs":        {func(c *crew) { c.replaceA() }, never, never},
 		"a replacement has failed":  {replacementLeaves(model.IntentHealthFailure), afterAlarm, afterAlarm},
-		"a replacement was stopped": {replacementLeaves(model.IntentMaintenance), afterAlarm, never},
+		"a replacement was stopped": {replacementLeaves(model.IntentMaintenance), afterAlarm, afterAlarm},
+		"it has failed to stop in order": {func(c *crew) {
+			c.ends("a", model.IntentGraceful, false)
+			c.ends("a", model.IntentHealthFailure, true)
+		}, afterAlarm, never},
 		"a replacement handed back": {replacementLeaves(model.IntentPreemption), 0, 0},
 		"a replacement is done":     {replacementLeaves(model.IntentGraceful), never, never},
 		"a replacement has crashed": {func(c *crew) { c.replaceA(); c.waits(timeout + 1) }, 0, 0},
@@ -125,7 +131,7 @@ func TestReplace_StartsByHowTheFormerWorkerHasLeft(t *testing.T) {
 				continue
 			case after > 0:
 				c.waits(after - 1)
-				assert.NotEmpty(t, c.alarms(), name)
+				assert.Equal(t, health.Down, c.level(), name)
 				assert.Equal(t, "wait[]", c.asks("next"), name)
 				c.waits(1)
 			}
@@ -146,6 +152,11 @@ func TestReplace_WaitsWhileTheWorkMayRun(t *testing.T) {
 	w.ends("a", model.IntentPreemption, true)
 	w.draft.QuietUntil = w.now.Add(time.Second)
 	assert.Equal(t, "wait[]", w.asks("r"), "a successor may have started during a failover")
+	w.waits(time.Second)
+	require.NoError(t, w.entry(func(d *state.Draft) error {
+		return notify.BeginSilence(d, nil, &state.Silence{Group: model.DefaultGroup, Until: d.Now.Add(time.Second)})
+	}))
+	assert.Equal(t, "wait[]", w.asks("r"), "the group is silenced")
 	w.waits(time.Second)
 	w.dismisses("a", "u")
 	assert.Equal(t, "start[s]", w.asks("r"))
@@ -241,9 +252,55 @@ func TestUpdateCrashes_AReplacementHidesNoCrashLoop(t *testing.T) {
 			w.waits(timeout / 3)
 		}
 		assert.Zero(t, w.draft.Peers.CountWatched(model.DefaultGroup))
-		assert.Equal(t, "a worker that takes over from the replacement "+id,
-			peers.WhyNotComplete(&w.draft.State, model.DefaultGroup, "", w.draft.LastHeard))
+		assert.Contains(t, peers.WhyNotComplete(&w.draft.State, model.DefaultGroup, "", w.draft.LastHeard),
+			"a worker that takes over from the replacement "+id)
 		w.ends(id, model.IntentPreemption, true)
 	}
 	assert.True(t, w.draft.Crashes.Of(model.DefaultGroup, "s").IsLoop())
+}
+
+func TestUpdateCrashes_ReplacementsThatKeepFailingKeepTheAlarmOpen(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, start, timeout)
+	w.lost("a", "s", "u")
+	w.waits(timeout + 1)
+	for n := range 4 {
+		id := fmt.Sprint("r", n)
+		require.Equal(t, "start[s u]", w.asks(id))
+		w.ends(id, model.IntentHealthFailure, true)
+		w.waits(afterAlarm)
+	}
+	require.Equal(t, "start[s u]", w.asks("last"))
+	for range 12 {
+		assert.NotEqual(t, health.Fine, w.level())
+		w.standsIn("last", "s", "u")
+		w.waits(timeout / 3)
+	}
+	w.standsIn("last", "s", "u")
+	w.waits(timeout / 2)
+	assert.Equal(t, "2 subscriptions are running; last stands in for a",
+		health.OfGroup(&w.draft.State, w.now, model.DefaultGroup).Reason)
+}
+
+func TestDismissExpired_AStoppedReplacementLeavesTheAlarmOfTheCrash(t *testing.T) {
+	t.Parallel()
+	c := newCrew(t)
+	c.declare(func(w *model.Workload) { w.DismissAfter = alertAfter })
+	c.lost("a", "s", "u")
+	c.replaceA()
+	c.ends("r", model.IntentMaintenance, true)
+	c.waits(time.Hour)
+	assert.Equal(t, health.Down, c.level())
+}
+
+func TestLostSubscriptions_APauseStopsAReplacement(t *testing.T) {
+	t.Parallel()
+	c := newCrew(t)
+	c.declare(nil, "s", "u")
+	c.lost("a", "s", "u")
+	c.replaceA()
+	c.pause("u", time.Time{})
+	assert.Equal(t, []model.Loss{{Subscription: "u"}}, c.standsIn("r", "s", "u"))
+	c.ends("r", model.IntentPreemption, true)
+	assert.Equal(t, "start[s]", c.asks("next"))
 }

@@ -11,12 +11,18 @@ import (
 const (
 	// AllAlarms is the default filter of a webhook with a format.
 	AllAlarms = "subscription.*"
-	// DisabledByRequest is the DisabledReason of a webhook that a person has disabled.
-	DisabledByRequest = "disabled by request"
-	// DisabledAsUnmanaged is the DisabledReason of a team's webhook after the team's access has been revoked.
-	DisabledAsUnmanaged = "no team's token or identity may manage it any more"
 	// BrokenAfter is how long the delivery of an alarm message may keep failing before its webhook counts as broken.
 	BrokenAfter = 2 * time.Minute
+)
+
+// Disabler says who has disabled a webhook. It is "" while the webhook is enabled, and if its receiver kept failing.
+type Disabler string
+
+const (
+	// DisabledByRequest means that a person has disabled it.
+	DisabledByRequest Disabler = "request"
+	// DisabledAsUnmanaged means that its team's access has been revoked.
+	DisabledAsUnmanaged Disabler = "unmanaged"
 )
 
 // NotifiesPeople reports whether a webhook is a chat, a pager, or a template with the default filter. A template with
@@ -29,7 +35,7 @@ func (w *Webhook) NotifiesPeople() bool {
 }
 
 // InUse is false for a webhook that a person has deleted or disabled.
-func (w *Webhook) InUse() bool { return !w.Deleted && w.DisabledReason != DisabledByRequest }
+func (w *Webhook) InUse() bool { return !w.Deleted && w.DisabledBy != DisabledByRequest }
 
 // BrokenFrom returns the time from which a webhook counts as broken, or zero if it has no problem. A program's webhook
 // counts only if the service itself refuses to call it, because a program's outages are its owner's to watch.
@@ -37,7 +43,7 @@ func (w *Webhook) BrokenFrom() time.Time {
 	switch {
 	case !w.InUse():
 		return time.Time{}
-	case w.DisabledReason == DisabledAsUnmanaged:
+	case w.DisabledBy == DisabledAsUnmanaged:
 		return w.DisabledAt
 	case !w.RefusedSince.IsZero():
 		return w.RefusedSince

@@ -21,6 +21,7 @@ type Webhook struct {
 	Description    string            `json:"description,omitempty"`
 	Enabled        bool              `json:"enabled"`
 	DisabledReason string            `json:"disabled_reason,omitempty"`
+	DisabledBy     Disabler          `json:"disabled_by,omitempty"`
 	DisabledAt     time.Time         `json:"disabled_at,omitzero"`
 	CreatedAt      time.Time         `json:"created_at"`
 	UpdatedAt      time.Time         `json:"updated_at"`

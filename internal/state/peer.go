@@ -149,6 +149,8 @@ type Drain struct {
 	// Intent is the reason for the shutdown, such as "graceful". If notifications differ, the most urgent reason is
 	// kept.
 	Intent model.Intent `json:"intent"`
+	// FailedLater is true if the shutdown began in order, and only a later notification announced a failure.
+	FailedLater bool `json:"failed_later,omitempty"`
 	// InitiatedAt is when the shutdown began, by the sender's clock. A repeated notification has the same value.
 	InitiatedAt time.Time `json:"initiated_at"`
 	// ExpectedCompletionAt is when the peer expects to have finished, by the sender's clock.
@@ -303,6 +305,9 @@ func (p *Peer) refusedSubscriptions() []string { return slices.Sorted(maps.Keys(
 
 // afterLoad saves memory in a decoded record. Reported and Serves share one slice if they are equal.
 func (p *Peer) afterLoad() {
+	if p.Episode != nil {
+		p.Episode.deriveExpired()
+	}
 	if slices.Equal(p.Reported, p.Serves) {
 		p.Serves = slices.Clip(p.Reported)
 	}

@@ -37,9 +37,6 @@ type Crashes struct {
 // Name returns the key of the record in its table.
 func (a *PeerAlarm) Name() string { return Name(a.Group, a.InstanceID, string(a.Kind)) }
 
-// CrashLoopDetail is the prefix of the detail text in a subscription.orphaned event that reports a crash loop.
-const CrashLoopDetail = "its workers "
-
 // Raised reports whether the alarm has been raised. The receiver may be nil.
 func (a *PeerAlarm) Raised() bool { return a != nil && !a.Since.IsZero() }
 

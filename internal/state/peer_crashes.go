@@ -20,6 +20,8 @@ type Crash struct {
 	model.Process
 
 	Version string `json:"version,omitempty"`
+	// OfReplacement is true if the process stood in for a lost worker.
+	OfReplacement bool `json:"of_replacement,omitempty"`
 	// BeganAt is the process's first heartbeat. EndedAt is its last one, or its notification.
 	BeganAt time.Time `json:"began_at"`
 	EndedAt time.Time `json:"ended_at"`

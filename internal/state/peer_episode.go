@@ -60,6 +60,8 @@ type Orphan struct {
 	State model.OrphanState `json:"state"`
 	// Reason explains why the orphan was dismissed. It is "" for every other resolution.
 	Reason string `json:"reason,omitempty"`
+	// Expired is true if the workload's dismiss_after has dismissed it.
+	Expired bool `json:"expired,omitempty"`
 	// Dropped is true if the peer is healthy, but no longer serves the subscription. Events then give "dropped" as the
 	// cause.
 	Dropped bool `json:"dropped,omitempty"`

@@ -168,6 +168,8 @@ type Preparation struct {
 	Since    time.Time `json:"since"`
 	// Cause is why the subscription moves. It is "" for a drain.
 	Cause string `json:"cause,omitempty"`
+	// ForCordon is true if it moves because its owner is cordoned.
+	ForCordon bool `json:"for_cordon,omitempty"`
 }
 
 // Preparer returns the instance id of the worker that prepares the subscription, or "".

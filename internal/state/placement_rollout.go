@@ -56,6 +56,8 @@ type Rollout struct {
 	Uncertain bool `json:"uncertain,omitempty"`
 	// Left says why the rollout ended without completing.
 	Left string `json:"left,omitempty"`
+	// ReplacedBy is the version whose watched rollout has ended this one, or "".
+	ReplacedBy string `json:"replaced_by,omitempty"`
 }
 
 // These limits apply to rollouts of both placed and watched workers.

@@ -28,4 +28,7 @@ func (x *Placement) afterLoad() {
 		}
 	}
 	x.Losses = nil
+	if x.Preparation != nil {
+		x.Preparation.deriveForCordon()
+	}
 }

@@ -61,20 +61,21 @@ func (p *screen) banners() (list []node) {
 	return list
 }
 
-// serviceAlarms returns banners for the service's own alarms. It omits those about the store and the bus, which have
-// banners of their own.
+// serviceAlarms returns the banners of the service's own alarms.
 func (p *screen) serviceAlarms() (list []node) {
 	for i, t := range p.sum.ServiceAlarms {
-		id := elementID("service", strconv.Itoa(i))
-		switch t.Event { //nolint:exhaustive // see above
-		case model.EventDetectionSuspended:
-			list = append(list, banner(id, views.ToneWarn, textf("Crash detection is suspended"),
-				all("Workers that are shown as healthy may be down.", dim(withCommands(t.Cause)))))
-		case model.EventWebhookBroken:
-			list = append(list, banner(id, views.ToneWarn,
-				textf(pick(p.sum.ReachesNobody, "Alarms reach nobody", "A webhook for people is broken")),
-				all(withCommands(t.Cause), p.linkTo(p.at("/webhooks"), "Show the webhooks"))))
+		b := t.Event.Spec().Alarm.Banner
+		if b.Title == "" {
+			continue
 		}
+		if t.Event == model.EventWebhookBroken && p.sum.ReachesNobody {
+			b.Title = "Alarms reach nobody"
+		}
+		text := all(b.Text, dim(withCommands(t.Cause)))
+		if b.Link != "" {
+			text = all(withCommands(t.Cause), p.linkTo(p.at(b.Path), b.Link))
+		}
+		list = append(list, banner(elementID("service", strconv.Itoa(i)), views.ToneWarn, textf(b.Title), text))
 	}
 	return list[:min(len(list), namesShown)]
 }

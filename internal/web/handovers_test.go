@@ -13,8 +13,8 @@ import (
 func TestWordings_EachTypeOfEventHasASentence(t *testing.T) {
 	p := &screen{site: &site{}}
 	for _, kind := range model.EventTypes() {
-		assert.True(t, strings.HasSuffix(wordings[kind].sentence, "."), kind)
-		assert.NotNil(t, p.sentence(wordings[kind].sentence, &model.EventData{}, false), kind)
+		assert.True(t, strings.HasSuffix(usualWording(kind).sentence, "."), kind)
+		assert.NotNil(t, p.sentence(usualWording(kind).sentence, &model.EventData{}, false), kind)
 	}
 }
 

@@ -104,7 +104,7 @@ func (e *Webhooks) Create(ctx context.Context, req Registration) (Webhook, error
 	checkFormat(w, &f)
 	checkDescription(req.Description, &f)
 	if req.Disabled {
-		w.DisabledReason = state.DisabledByRequest
+		w.DisabledReason, w.DisabledBy = disabledByRequest, state.DisabledByRequest
 		w.DisabledAt = now
 	}
 	if err := cmp.Or(f.err(), e.assignToTeam(w)); err != nil {
@@ -212,6 +212,8 @@ func (e *Webhooks) Patch(ctx context.Context, id string, req Patch) (Webhook, er
 	return e.view(w), nil
 }
 
+const disabledByRequest = "disabled by request"
+
 func patch(s *state.State, w *state.Webhook, req *Patch, now time.Time, f *fieldErrors) {
 	if changesURL(w, req) {
 		w.URL = *req.URL
@@ -248,14 +250,14 @@ func patch(s *state.State, w *state.Webhook, req *Patch, now time.Time, f *field
 	case req.Enabled == nil:
 	case *req.Enabled:
 		w.Enabled = true
-		w.DisabledReason = ""
+		w.DisabledReason, w.DisabledBy = "", ""
 		w.DisabledAt = time.Time{}
 		w.FailingSince = time.Time{}
 		w.LastFailureAt = time.Time{}
 		w.AlarmWaitsSince = time.Time{}
 	case w.InUse(): // also if the service has disabled it, because the user may not want it back
 		w.Enabled = false
-		w.DisabledReason = state.DisabledByRequest
+		w.DisabledReason, w.DisabledBy = disabledByRequest, state.DisabledByRequest
 		w.DisabledAt = now
 	}
 }

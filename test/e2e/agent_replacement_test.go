@@ -51,5 +51,6 @@ func TestAgentAsAReplacementRunsOnlyOrphansAndHandsThemBack(t *testing.T) {
 	waiting := replace("d", "exit 1")
 	eventually(t, "it waits", func() bool { return strings.Contains(waiting.stderr(), "may still run") })
 	waiting.signal(syscall.SIGTERM)
-	exitsWithZero(waiting, "")
+	code, _ := waiting.awaitExit()
+	assert.Equal(t, 143, code)
 }

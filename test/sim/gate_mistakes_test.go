@@ -12,7 +12,7 @@ var gateMistakes = []mistake{
 	{"each run of one round is a setback", "rules/choice/calm.go", "if sameRound ||", "if sameRound && false ||"},
 	{"a new leader times no lease", "monitor/monitor.go", "m.Leases.Start(name, e.TTL)", "_ = name"},
 	{"a pause of the leader makes closed connections crashes", "monitor/monitor.go", "m.disconnects.Reset() //", "//"},
-	{"a field is read from its neighbour", "api/workloads.go", "b.ReportWithinSeconds, 0", "b.ReturnWithinSeconds, 0"},
+	{"a field is read from its neighbour", "model/settings_table.go", "&w.ReportWithin", "&w.ReturnWithin"},
 	{"the fast reply omits what is lost", "api/heartbeat_reply.go", " + len(reply.Lost)", ""},
 	{
 		"a write in doubt counts as not done", "ledger/ledger.go",
@@ -31,7 +31,7 @@ var gateMistakes = []mistake{
 	{"a local proxy's lifeline is direct", "api/lifelines.go", " && r.Body.LocalPort == int(socket.Port())", ""},
 	{
 		"a killed worker conflicts with its successor", "rules/peers/conflict.go",
-		"longestOverlap(d, &c) >= r.Timeout(c.Group)", "true",
+		"longestOverlap(d, &c) >= r.Timeout(d, c.Group)", "true",
 	},
 	{"a stale worker has not crashed", "rules/peers/crash_loop.go", "countedAtTimeout(d, p)\n", "nil\n"},
 	{

@@ -64,7 +64,7 @@ var mistakes = []mistake{
 	{"who leaves keeps its claims", "rules/takeover/claim.go", "holder != nil && holder.Gone(), ", ""},
 	{
 		"claims outlive what was claimed", "rules/takeover/claim.go",
-		"case d.Peers.Served(c.Group, c.Subscription, \"\"), ",
+		"case d.Peers.OrdinaryOwner(c.Group, c.Subscription) != nil, ",
 		"case ",
 	},
 	{

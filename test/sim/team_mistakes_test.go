@@ -38,7 +38,7 @@ var teamMistakes = []mistake{
 var rolloutMistakes = []mistake{
 	{
 		"a rollout is undone although work is missing", "rules/peers/verdict.go",
-		" && j.s.Tally(j.Group).Missing() == 0", "",
+		" && j.allWorkRuns() && others", " && others",
 	},
 	{"a rollout is abandoned in a grace period", "rules/peers/rollout.go", " || d.Now.Before(d.QuietUntil)", ""},
 }

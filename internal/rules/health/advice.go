@@ -18,29 +18,6 @@ func shellCommand(name string, args ...string) string {
 	return "`" + strings.Join(words, " ") + "`"
 }
 
-// usualAdvice returns the next step for a kind of alarm, unless its cause suggests a better one.
-func usualAdvice(alarm model.EventType, group string) string {
-	switch alarm { //nolint:exhaustive // the causes of the others say what to do
-	case model.EventSubscriptionUnserved:
-		return shellCommand("workload show", group) + " gives the reason for each subscription."
-	case model.EventRolloutFailing:
-		return "Roll that version back."
-	case model.EventSubscriptionStalled:
-		return "Read the log of the worker that " + shellCommand("workload show", group) + " names."
-	case model.EventSubscriptionConflict:
-		return "Stop one of the workers. If they are meant to share the work, as consumers of one queue do, run " +
-			shellCommand("workload set", group, "shared_subscriptions=true") + "."
-	case model.EventBusUnavailable:
-		return "Check the broker, and the network to it."
-	case model.EventSubscriptionStuck:
-		return "Read that worker's log, and restart it if it hangs. If its work may take this long, raise the limit, " +
-			"as in " + shellCommand("workload set", group, "stuck_after=1h") + "."
-	case model.EventSubscriptionOverdue:
-		return "Kill that process, or let it finish. If its drains usually take this long, raise its drain_timeout_seconds."
-	}
-	return ""
-}
-
 // describeConflict sets the cause to the names of the workers in the group's first announced conflict.
 func (t *Problem) describeConflict(s *state.State, group string) {
 	for _, c := range s.Conflicts.Announced(group).First(1) {

@@ -75,6 +75,9 @@ func OfGroup(s *state.State, now time.Time, group string) Group {
 		g.Level = Fine
 		g.Reason = describeFine(&g, g.Tally[state.RowPaused])
 	}
+	if p := s.Peers.AnyReplacement(group); p != nil {
+		g.Reason += "; " + shortName(p.ID) + " stands in for " + shortName(cmp.Or(p.Replacement.For, "a lost worker"))
+	}
 	return g
 }
 

@@ -39,7 +39,7 @@ func (t *Problem) String() string {
 	switch {
 	case t.Cause == "":
 		return t.What
-	case strings.HasSuffix(t.What, "."): // alarms about the service itself are worded as whole sentences
+	case notify.AlarmOf(t.Event) != nil && notify.AlarmOf(t.Event).IsAboutService(): // What is a whole sentence
 		return t.What + " " + t.Cause
 	}
 	return t.What + ": " + t.Cause
@@ -53,7 +53,7 @@ const maxSampled = 200
 func OfService(s *state.State, now time.Time, team model.Team) []Problem {
 	all := problemsOf(s, now, "")
 	if team.Restricted() {
-		all = slices.DeleteFunc(all, func(t Problem) bool { return t.Event != model.EventDetectionSuspended })
+		all = slices.DeleteFunc(all, func(t Problem) bool { return !notify.AlarmOf(t.Event).TeamsSee })
 		for i := range all {
 			all[i].Cause = ""
 		}
@@ -91,7 +91,7 @@ func OfAlarm(s *state.State, now time.Time, a *notify.Alarm, group string) Probl
 	}
 	since, reason := a.Oldest(s, group)
 	t := Problem{Event: a.Raised, Count: n, Since: since, What: a.State, Cause: cmp.Or(reason, a.Cause)}
-	t.Advice = usualAdvice(a.Raised, group)
+	t.Advice = strings.ReplaceAll(a.Advice, "{group}", spelling.ShellWord(group))
 	if !a.IsAboutService() {
 		t.What = countWithVerb(n, a.Noun) + " " + a.State
 		t.findCause(s, now, group)

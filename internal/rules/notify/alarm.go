@@ -10,81 +10,49 @@ import (
 
 // Alarm is one kind of problem that needs a person's attention. One type of event raises it, and another ends it.
 type Alarm struct {
-	Raised, Ended model.EventType
-	// Noun and State make a phrase such as "3 workers are stuck". An alarm of the service has no Noun, and its State is
-	// a whole sentence.
-	Noun, State string
-	// Cause is a fixed explanation, for the alarms whose records have no cause of their own.
-	Cause string
-	// Resolved is the text of the message that announces the alarm's end.
-	Resolved string
-
+	*model.AlarmSpec
 	AlarmQueries
+
+	Raised model.EventType
 }
 
-const subscription, worker, checkpoint = "subscription", "worker", "checkpoint"
-
-// alarms has every kind, the most urgent first.
-var alarms = []Alarm{ //nolint:gochecknoglobals // a constant table, which is read for each event
-	{
-		model.EventSubscriptionUnserved, model.EventSubscriptionServed, subscription, model.WordWithoutWorker, "",
-		"no declared subscription is without a worker", unservedQueries(),
-	},
-	{
-		model.EventSubscriptionOrphaned, model.EventSubscriptionOrphanedEnded, subscription, model.WordWithoutWorker,
-		"no worker has taken over", "no subscription is without a worker or in a crash loop",
-		peerQueries(model.EventSubscriptionOrphaned),
-	},
-	{
-		model.EventRolloutFailing, model.EventRolloutFailingEnded, "version", "failing", "",
-		"no version is failing", rolloutQueries(),
-	},
-	{
-		model.EventSubscriptionStalled, model.EventSubscriptionStallEnded, subscription, "stalled", "",
-		"no subscription is stalled", stallQueries(),
-	},
-	{
-		model.EventSubscriptionConflict, model.EventSubscriptionConflictResolved, subscription, model.WordConflict,
-		"several workers report the same work", "no subscription runs twice", conflictQueries(),
-	},
-	{
-		model.EventSubscriptionRewound, model.EventSubscriptionRewoundEnded, checkpoint, "back at an older value", "",
-		"no older checkpoint waits for a decision", checkpointQueries(model.EventSubscriptionRewound),
-	},
-	{
-		model.EventSubscriptionUnsaved, model.EventSubscriptionUnsavedEnded, checkpoint, "not stored", "",
-		"no save is refused", checkpointQueries(model.EventSubscriptionUnsaved),
-	},
-	{
-		model.EventSubscriptionStuck, model.EventSubscriptionStuckEnded, worker, "stuck",
-		"work is in flight, and makes no progress", "no worker is stuck", peerQueries(model.EventSubscriptionStuck),
-	},
-	{
-		model.EventSubscriptionOverdue, model.EventSubscriptionOverdueEnded, worker, "overdue",
-		"work is still in flight after the drain's deadline", "no worker is overdue",
-		peerQueries(model.EventSubscriptionOverdue),
-	},
-	{
-		model.EventStoreFilling, model.EventStoreFillingEnded, "",
-		"The store of coordsvc is filling up. When it is full, no work moves.", "",
-		"the store of coordsvc has room again", serviceQueries(storeFillingAlarm),
-	},
-	{
-		model.EventBusUnavailable, model.EventBusUnavailableEnded, "",
-		"The message bus is unavailable, so coordsvc notices no crashes of the workers that use it.", "",
-		"coordsvc hears the workers on the message bus again", serviceQueries(raisedBusAlarm),
-	},
-	{
-		model.EventDetectionSuspended, model.EventDetectionSuspendedEnded, "",
-		"Crash detection has been suspended for over a minute, so workers may be down without an alarm.", "",
-		"coordsvc notices crashes again", serviceQueries(raisedSuspensionAlarm),
-	},
-	{
-		model.EventWebhookBroken, model.EventWebhookBrokenEnded, "",
-		"A webhook is broken, so the people behind it get no alarms.", "",
-		"no alarm is held up by a broken webhook", brokenWebhookQueries(),
-	},
+// queriesOf says where the records of an alarm are.
+func queriesOf(raised model.EventType) AlarmQueries {
+	switch raised { //nolint:exhaustive // only the types that raise an alarm
+	case model.EventSubscriptionUnserved:
+		return unservedQueries()
+	case model.EventSubscriptionOrphaned, model.EventSubscriptionStuck, model.EventSubscriptionOverdue:
+		return peerQueries(raised)
+	case model.EventRolloutFailing:
+		return rolloutQueries()
+	case model.EventSubscriptionStalled:
+		return stallQueries()
+	case model.EventSubscriptionConflict:
+		return conflictQueries()
+	case model.EventSubscriptionRewound, model.EventSubscriptionUnsaved:
+		return checkpointQueries(raised)
+	case model.EventStoreFilling:
+		return serviceQueries(storeFillingAlarm)
+	case model.EventBusUnavailable:
+		return serviceQueries(raisedBusAlarm)
+	case model.EventDetectionSuspended:
+		return serviceQueries(raisedSuspensionAlarm)
+	case model.EventWebhookBroken:
+		return brokenWebhookQueries()
+	}
+	panic("no queries for the alarm " + raised)
 }
+
+var alarms = func() (all []Alarm) { //nolint:gochecknoglobals // a constant table, which is read for each event
+	specs := model.EventSpecs()
+	for i := range specs {
+		if spec := &specs[i]; spec.Alarm != nil {
+			all = append(all, Alarm{spec.Alarm, queriesOf(spec.Type), spec.Type})
+		}
+	}
+	slices.SortStableFunc(all, func(a, b Alarm) int { return a.Rank - b.Rank })
+	return all
+}()
 
 // Alarms returns all kinds of alarms, the most urgent first. The caller must not change them.
 func Alarms() []Alarm { return alarms }
@@ -109,7 +77,7 @@ func HasAlarm(s *state.State, group string) bool {
 func (a *Alarm) IsAboutService() bool { return a.Noun == "" }
 
 // IsAboutWorkers reports whether the alarm counts and names workers.
-func (a *Alarm) IsAboutWorkers() bool { return a.Noun == worker }
+func (a *Alarm) IsAboutWorkers() bool { return a.Noun == model.NounWorker }
 
 // RaisesAlarm reports whether an event of a type begins an alarm.
 func RaisesAlarm(t model.EventType) bool {

@@ -49,7 +49,7 @@ func WhyBroken(w *state.Webhook) string {
 	switch {
 	case !w.Broken():
 		return ""
-	case w.DisabledReason == state.DisabledAsUnmanaged:
+	case w.DisabledBy == state.DisabledAsUnmanaged:
 		return fmt.Sprintf("%s was disabled, because %s. Remove it, or enable it if you trust its receiver.",
 			subject, w.DisabledReason)
 	case !w.RefusedSince.IsZero():

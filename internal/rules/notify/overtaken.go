@@ -4,6 +4,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -44,7 +45,8 @@ func leaveOut(one, later *state.Delivery) bool {
 	e.Data.Uncovered = slices.DeleteFunc(all.Uncovered, func(sub string) bool { return outdated[sub] })
 	maps.DeleteFunc(e.Data.CoveredBy, func(sub string, _ []string) bool { return outdated[sub] })
 	text, err := e.MarshalJSON()
-	if err != nil || len(e.Data.Subscriptions) == 0 {
+	if err != nil || len(e.Data.Subscriptions) == 0 ||
+		e.Type == model.EventOrphanDetected && len(e.Data.Uncovered) == 0 {
 		return false
 	}
 	one.Event = text

@@ -2,6 +2,7 @@ package notify
 
 import (
 	"cmp"
+	"slices"
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
@@ -71,6 +72,6 @@ func IsBusAlarmOpen(s *state.State) bool { return raisedBusAlarm(s) != nil }
 // CanWarnPeople reports whether a crash would be detected, and an alarm would reach people. The dead man's switch is
 // pinged only while that is true.
 func CanWarnPeople(s *state.State) bool {
-	return s.BusOutages.Current() == nil && !IsBusAlarmOpen(s) && raisedSuspensionAlarm(s) == nil &&
-		!AlarmsReachNobody(s)
+	stopsPings := func(a Alarm) bool { return a.StopsPings && a.Open(s, "") > 0 }
+	return s.BusOutages.Current() == nil && !slices.ContainsFunc(alarms, stopsPings) && !AlarmsReachNobody(s)
 }

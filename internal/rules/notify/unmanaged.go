@@ -56,7 +56,8 @@ func UpdateManagement(d *state.Draft, id string, admins []model.Team) {
 	w := *old
 	w.Unmanaged = !isManaged(old, admins)
 	if w.Unmanaged && !old.Unmanaged && w.Enabled && !w.Deleted {
-		disable(d, &w, state.DisabledAsUnmanaged)
+		w.DisabledBy = state.DisabledAsUnmanaged
+		disable(d, &w, "no team's token or identity may manage it any more")
 	} else {
 		d.PutWebhook(&w)
 	}

@@ -137,17 +137,17 @@ func (a *alarmBuilder) raise(since time.Time, subs ...string) {
 }
 
 // detail describes the crash loop or the rejected heartbeat that has caused subscription.orphaned, or returns "".
-func (a *alarmBuilder) detail() string {
+func (a *alarmBuilder) detail() (text string, isLoop bool) {
 	if a.Kind != model.EventSubscriptionOrphaned {
-		return ""
+		return "", false
 	}
 	for streak := range a.d.Crashes.LoopsWithAlarmID(a.Group, a.InstanceID) {
-		return model.TruncateDetail(state.CrashLoopDetail + streak.String())
+		return model.TruncateDetail("its workers " + streak.String()), true
 	}
 	if r := a.d.Refusals.Of(model.PeerKey{Group: a.Group, InstanceID: a.InstanceID}, model.MessageHeartbeat); r != nil {
-		return model.TruncateDetail(r.String())
+		return model.TruncateDetail(r.String()), false
 	}
-	return ""
+	return "", false
 }
 
 func (a *alarmBuilder) store(ended model.EventType) {
@@ -163,7 +163,7 @@ func (a *alarmBuilder) store(ended model.EventType) {
 	isNew := func(sub string) bool { return !a.old.Covers(sub) }
 	if a.Raised() && (!a.old.Raised() || slices.ContainsFunc(a.Subscriptions, isNew) || a.Unnamed && isNew("")) {
 		data.Subscriptions = a.Subscriptions
-		data.Detail = a.detail()
+		data.Detail, data.CrashLoop = a.detail()
 		// Emit before storing the record, because a silence reads the old record to recognise a repeat.
 		a.d.Emit(a.Kind, data)
 	}

@@ -31,7 +31,7 @@ const loopCrashes = 3
 
 // queueExitForStreaks queues the end of a process, so that UpdateCrashes counts it in the crash streaks.
 func queueExitForStreaks(d *state.Draft, old, p *state.Peer, end *state.ProcessEnd) {
-	if !old.IsWatched() || old.IsReplacement() || d.Crashes.Len() == 0 && end.How != state.Crashed {
+	if !old.IsWatched() || (d.Crashes.Len() == 0 || old.IsReplacement()) && end.How != state.Crashed {
 		return
 	}
 	// A new process may report its work only some time after its start, so the subscriptions that it has dropped count
@@ -69,8 +69,8 @@ func countedAtTimeout(d *state.Draft, p *state.Peer) []string {
 // queueCrash queues a process's end if it counts as a crash in a streak. end may be nil. A queue is needed, because a
 // worker may have more subscriptions than fit into one ledger entry.
 func queueCrash(d *state.Draft, p *state.Peer, end *state.ProcessEnd, subs []string) {
-	counts := p.IsWatched() && !p.IsReplacement() && p.Incarnation != "" && !p.StartedAt.IsZero()
-	if counts && end != nil && end.ShortLived {
+	hasStart := p.IsReplacement() || p.Incarnation != "" && !p.StartedAt.IsZero()
+	if hasStart && p.IsWatched() && end != nil && end.ShortLived {
 		d.EnqueueStreaks(p.Name(), subs, end)
 	}
 }
@@ -134,7 +134,8 @@ func (r Rules) countEnd(d *state.Draft, streak *state.CrashStreak, end *state.Pr
 		}
 	case state.Crashed:
 		ranTogether := !isLater || end.BeganAt.Before(last.EndedAt)
-		if !ranTogether && (end.Version == last.Version || !anyIsStable(d, workersOf(d, streak), end.Version)) {
+		hidesLoop := end.OfReplacement && streak.IsLoop() && !last.OfReplacement
+		if !ranTogether && !hidesLoop && (end.Version == last.Version || !anyIsStable(d, workersOf(d, streak), end.Version)) {
 			countCrash(streak, &end.Crash)
 		}
 	}

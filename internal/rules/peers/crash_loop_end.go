@@ -113,6 +113,9 @@ func anyIsStable(d *state.Draft, workers []*state.Peer, version string) bool {
 // workersOf returns the healthy workers whose stability would end a streak. If there are many, it returns a sample.
 func workersOf(d *state.Draft, streak *state.CrashStreak) (workers []*state.Peer) {
 	group := streak.Group
+	if streak.Last.OfReplacement { // a replacement that lasts ends only the crashes of other replacements
+		return d.Peers.Serving(group, streak.Subscription).First(maxRunners)
+	}
 	if streak.Subscription != state.AnyWork {
 		return ordinaryOwners(&d.State, group, streak.Subscription, maxRunners)
 	}

@@ -17,8 +17,6 @@ import (
 //	cleared         a peer of the group becomes healthy
 //	gone            an operator forgets the peer, or a limit needs its room; the retention time does not
 
-const dismissedByTimer = "the workload's dismiss_after has passed"
-
 // DismissalTime returns when the workload's dismiss_after ends an unresolved orphan, or zero if it does not. After an
 // outage of the service, the workers first get time to report.
 func DismissalTime(d *state.Draft, o state.OrphanRef) time.Time {
@@ -40,11 +38,14 @@ func dismissExpired(d *state.Draft, name string) {
 		if at := DismissalTime(d, old.RefTo(o)); at.IsZero() || at.After(d.Now) {
 			return false
 		}
-		o.Reason = dismissedByTimer
+		o.Reason = "the workload's dismiss_after has passed"
+		o.Expired = true
 		return true
 	}
 	if resolve(d, &p, model.ResolvedDismissed, "", expired) {
-		crashed := p.TimedOut() || p.AnnouncedFailure()
+		// A replacement is there only because of a crash, unless it has finished the work.
+		crashed := p.TimedOut() || p.AnnouncedFailure() ||
+			p.IsReplacement() && p.Drain != nil && p.Drain.Intent != model.IntentGraceful
 		p.LastOfGroup = crashed && !hasHealthyPeer(d, p.Group)
 		putPeer(d, &p)
 	}
@@ -104,7 +105,7 @@ func (a *alarmBuilder) findLostGroup(p *state.Peer) {
 	}
 	for i := range p.Episode.Orphans {
 		o := p.RefTo(&p.Episode.Orphans[i])
-		if o.Reason == dismissedByTimer && a.checkDue(o.StoppedAt(), a.old.Covers(o.Subscription)) {
+		if o.Expired && a.checkDue(o.StoppedAt(), a.old.Covers(o.Subscription)) {
 			a.raise(o.StoppedAt(), o.Subscription)
 		}
 	}

@@ -40,7 +40,9 @@ func (r Rules) followsFinished(d *state.Draft, p *state.Peer, n *model.Shutdown)
 // deadline.
 func mergeFinal(live, last *state.Drain) *state.Drain {
 	drain := *live
-	drain.Intent = mergeDrains(live, last).Intent
+	merged := mergeDrains(live, last)
+	drain.Intent = merged.Intent
+	drain.FailedLater = merged.FailedLater
 	if last.Metadata != nil {
 		drain.Metadata = last.Metadata
 	}

@@ -89,7 +89,8 @@ func processEnd(p *state.Peer, how state.ExitKind, lastHeard, livedUntil time.Ti
 	return state.ProcessEnd{
 		Crash: state.Crash{
 			Process: model.Process{ID: p.ID, Incarnation: p.Incarnation}, Version: p.Version(),
-			BeganAt: p.ProcessStart().UTC(), EndedAt: model.Later(p.ProcessStart(), lastHeard).UTC(),
+			OfReplacement: p.IsReplacement(),
+			BeganAt:       p.ProcessStart().UTC(), EndedAt: model.Later(p.ProcessStart(), lastHeard).UTC(),
 		},
 		How: how, ShortLived: how == state.Crashed && livedUntil.Sub(p.ProcessStart()) < state.SteadyAfter,
 	}

@@ -11,9 +11,9 @@ import (
 // when one may start. From then on it is a watched worker, with these differences:
 //
 //   - It serves only what it was granted. Anything else that it reports is lost, and never becomes its orphan.
-//   - It loses a subscription as soon as an ordinary worker reports, claims or offers it.
+//   - It loses a subscription as soon as an ordinary worker reports, claims or offers it, or a person pauses it.
 //   - It makes no ordinary worker yield, and is in no conflict.
-//   - It has no version, and neither its crashes nor its stability count in a crash streak.
+//   - It has no version. Its crashes continue a streak, but it can end only a streak of replacements.
 
 // StartReplacement records a replacement as a healthy peer that serves the given subscriptions. It returns ErrLimit if
 // there is no room for a new peer.
@@ -54,11 +54,16 @@ func lostByReplacement(s *state.State, p *state.Peer, hb *model.Heartbeat) (lost
 			lost = append(lost, model.Loss{Subscription: sub, Holder: by.ID, FencingToken: tokenOf(c, by.ID)})
 		case c.Active():
 			lost = append(lost, model.Loss{Subscription: sub, Holder: c.Holder, FencingToken: tokenOf(c, c.Holder)})
-		case !serves[sub], IsOffered(s, p.Group, sub):
+		case !serves[sub], IsOffered(s, p.Group, sub), isPaused(s, p.Group, sub):
 			lost = append(lost, model.Loss{Subscription: sub})
 		}
 	}
 	return lost
+}
+
+func isPaused(s *state.State, group, sub string) bool {
+	x := s.Placements.Get(state.Name(group, sub))
+	return x != nil && x.Pause != nil
 }
 
 // IsOffered reports whether the service could place a subscription on a worker.

@@ -40,8 +40,6 @@ const (
 	judgeEvery = time.Second
 	// maxVersions limits the versions that are tracked for a group, in case the version label differs for each worker.
 	maxVersions = 50
-
-	replacedBy = "it was replaced by "
 )
 
 // UpdateRollouts begins, updates and ends the rollouts of watched groups.
@@ -123,7 +121,8 @@ func beginRollout(d *state.Draft, group string, before, versions []string, chang
 	}
 	if current := d.WatchedRollouts.Current(group); current != nil {
 		replaced := *current
-		abandonRollout(d, &replaced, replacedBy+version)
+		replaced.ReplacedBy = version
+		abandonRollout(d, &replaced, "it was replaced by "+version)
 		d.PutWatchedRollout(&replaced)
 	}
 	rollout := &state.Rollout{
@@ -165,7 +164,7 @@ func addedVersions(d *state.Draft, group string, before, versions []string, chan
 func replacedVersion(d *state.Draft, by *state.Rollout) string {
 	for r := range d.WatchedRollouts.Of(by.Group) {
 		if r.Number != by.Number {
-			if r.Left == replacedBy+by.Version {
+			if r.ReplacedBy == by.Version {
 				return r.Version
 			}
 			break
@@ -198,6 +197,7 @@ func reopenRollout(d *state.Draft, ended *state.Rollout, movedAt time.Time) *sta
 	again.End = ""
 	again.EndedAt = time.Time{}
 	again.Left = ""
+	again.ReplacedBy = ""
 	again.MovedAt = movedAt
 	d.PutWatchedRollout(&again)
 	return &again

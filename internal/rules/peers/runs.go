@@ -137,9 +137,12 @@ func firstDrainOf(d *state.Draft, p *state.Peer, started []string) (first time.T
 // queueRunChange queues a change of a worker's runs, so that the group's rollout and its crash streak by version are
 // updated.
 func queueRunChange(d *state.Draft, old, p *state.Peer, c *state.RunChange) {
-	if old != nil && old.Transient || p != nil && p.Transient || cmp.Or(p, old).IsReplacement() {
+	if old != nil && old.Transient || p != nil && p.Transient {
 		c.Started = 0
 		c.Ended = nil
+	}
+	if p.IsReplacement() { // its end still counts, because the ordinary worker begins only then
+		c.Started = 0
 	}
 	changed := p == nil || c.Started > 0 || c.Ended != nil || old.HasWatchedVersion() != p.HasWatchedVersion() ||
 		p.HasWatchedVersion() && (old.Version() != p.Version() || isReplaced(old, p))

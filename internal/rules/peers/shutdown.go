@@ -190,6 +190,8 @@ func mergeDrains(live, drain *state.Drain) *state.Drain {
 			newest.Intent = other.Intent
 		}
 	}
+	beganInOrder := live.Intent == model.IntentGraceful || live.Intent == model.IntentMaintenance
+	newest.FailedLater = live.FailedLater || beganInOrder && newest.Intent == model.IntentHealthFailure
 	newest.Unconfirmed = live.Unconfirmed && drain.Unconfirmed
 	return &newest
 }

@@ -21,7 +21,8 @@ func WhyNotComplete(s *state.State, group, version string, heard func(*state.Pee
 		return fmt.Sprintf("a new owner of %s, which %s has left (%s)", o.Subscription, o.InstanceID, originalCause(o))
 	}
 	if p := s.Peers.AnyReplacement(group); p != nil {
-		return "a worker that takes over from the replacement " + p.ID
+		return "a worker that takes over from the replacement " + p.ID +
+			", or for you to drain it and dismiss its orphans"
 	}
 	for _, x := range s.Placements.Select(group, state.Unserved, state.Missing).First(1) {
 		return "a worker that reports " + x.Subscription

@@ -46,8 +46,6 @@ func Uncordon(d *state.Draft, k model.PeerKey) error {
 	return nil
 }
 
-const cordonCause = "its worker is cordoned"
-
 // leaveCordoned moves a subscription off its cordoned owner. Unlike a drain, a cordon has no deadline. So the owner
 // serves on for as long as no other worker can take over.
 func (o *placementUpdate) leaveCordoned() {
@@ -56,6 +54,9 @@ func (o *placementUpdate) leaveCordoned() {
 	case to == nil:
 		o.Waiting = true
 	case o.PrepareAfter.IsZero():
-		o.moveTo(to, cordonCause)
+		o.moveTo(to, "its worker is cordoned")
+		if o.Preparation != nil {
+			o.Preparation.ForCordon = true
+		}
 	}
 }

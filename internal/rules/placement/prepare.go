@@ -86,7 +86,7 @@ func (o *placementUpdate) advancePreparation(owner *state.Peer) {
 	prepared := slices.Contains(o.peer(o.Next).Placement.Prepared, o.Subscription)
 	timeout := model.Later(o.Preparation.Since.Add(o.workload.StartWithin), o.d.QuietUntil)
 	switch {
-	case o.Preparation.Cause == cordonCause && owner.Eligible():
+	case o.Preparation.ForCordon && owner.Eligible():
 		o.cancelPreparation()
 	case prepared, o.Phase != model.PhaseServing, o.mustLeave(owner):
 		o.revokeFor(o.Next, o.Preparation.Cause)

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/rules/notify"
 	"github.com/coordsvc/coordsvc/internal/rules/peers"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
@@ -19,6 +20,7 @@ import (
 //	was a replacement whose program has ended by itself (graceful)         never
 //	was a replacement that failed, or the second in a row to crash early   after the alarm
 //	crashed, failed or was preempted, as a replacement that hands back is  as soon as it has stopped
+//	was a replacement that was asked to stop                               after the alarm
 //	left in order or dropped the work, in a group with dismiss_after       never
 //	left in order or dropped the work                                      after the alarm
 
@@ -94,9 +96,14 @@ func decideSubscription(d *state.Draft, k model.SubscriptionKey) model.Replaceme
 	}
 	o := former.RefTo(former.Episode.Find(k.Subscription))
 	settings := d.Workloads.Of(k.Group)
-	lost := !o.Dropped && (former.TimedOut() || former.AnnouncedFailure() || leftWith(former, model.IntentPreemption))
+	// Many programs exit with an error when they are asked to stop, which is still a part of a deploy.
+	failed := former.AnnouncedFailure() && !former.Drain.FailedLater
+	lost := !o.Dropped && (former.TimedOut() || failed || leftWith(former, model.IntentPreemption))
 	failedReplacement := former.IsReplacement() &&
 		(former.AnnouncedFailure() || former.Replacement.AfterFailure && crashedEarly(former))
+	detected := &model.Event{
+		Data: model.EventData{Group: k.Group, InstanceID: former.ID, Subscriptions: []string{k.Subscription}},
+	}
 	switch claim := d.Claims.Get(state.Name(k.Group, k.Subscription)); {
 	case claim.Active():
 		return notNeeded("is claimed by " + claim.Holder)
@@ -104,12 +111,14 @@ func decideSubscription(d *state.Draft, k model.SubscriptionKey) model.Replaceme
 		return notNeeded("is placed by coordsvc, or paused")
 	case former.IsReplacement() && !lost && leftWith(former, model.IntentGraceful):
 		return notNeeded("had a replacement whose program has finished")
-	case !lost && settings.DismissAfter > 0:
+	case !lost && !former.IsReplacement() && settings.DismissAfter > 0:
 		return notNeeded("was left in order, and the workload has dismiss_after")
 	case !isReady(d, k):
 		return mustWait("may still run on its former worker")
 	case (!lost || failedReplacement) && d.Now.Before(alarmTime(d, o).Add(afterAlarm)):
 		return mustWait(fmt.Sprintf("is left to an ordinary worker for alert_after (%s)", settings.AlertAfter))
+	case d.Now.Before(notify.SilencedUntil(&d.State, detected)):
+		return mustWait("is covered by a silence")
 	case d.Now.Before(d.QuietUntil), former.OverBus && d.BusOutages.Current() != nil:
 		return mustWait("may have a worker that has not reached coordsvc since an outage")
 	}

@@ -1,0 +1,211 @@
+package model
+
+// subscriptionEvents has the rows of subscription.* and run.*.
+func subscriptionEvents() []EventSpec {
+	return []EventSpec{
+		{
+			Type: EventSubscriptionConflict, Tone: ToneAttention, Sentence: "Several workers reported {work}.",
+			Meaning: "Several healthy workers keep reporting one subscription.",
+			Action:  "Follow the runbook of `CoordsvcConflict`.",
+			Keys:    "group epoch subscription peers",
+			Alarm: &AlarmSpec{
+				Ended: EventSubscriptionConflictResolved, Rank: 50,
+				Noun: NounSubscription, State: WordConflict,
+				Cause:    "several workers report the same work",
+				Resolved: "no subscription runs twice",
+				Advice: "Stop one of the workers. If they are meant to share the work, as consumers of one queue " +
+					"do, run `coordsvc workload set {group} shared_subscriptions=true`.",
+			},
+		},
+		{
+			Type: EventSubscriptionConflictResolved, Tone: ToneGood, Sentence: "The conflict over {work} ended.",
+			Meaning: "The subscription is no longer reported by several healthy workers.",
+			Action:  "Check for work that was done twice.",
+			Keys:    "group epoch subscription (peers)",
+		},
+		{
+			Type: EventSubscriptionUnserved, Tone: ToneAttention, Sentence: "Alarm: {work} stayed without a worker.",
+			Meaning: "No worker has served these declared subscriptions for the workload's `alert_after`, or " +
+				"they did not start within `start_within`.",
+			Action:  "Look `reason` up in the runbook of `CoordsvcSubscriptionsUnserved`.",
+			Keys:    "group epoch subscriptions reason",
+			Reasons: "no_worker no_room gathering starting stopping failed resting awaiting_return claimed",
+			Alarm: &AlarmSpec{
+				Ended: EventSubscriptionServed, Rank: 10,
+				Noun: NounSubscription, State: WordWithoutWorker,
+				Resolved: "no declared subscription is without a worker",
+				Advice:   "`coordsvc workload show {group}` gives the reason for each subscription.",
+			},
+		},
+		{
+			Type: EventSubscriptionServed, Tone: ToneGood, Sentence: "The alarm for {work} ended.",
+			Meaning: "The alarm has ended. `reason` is `served`, `paused` or `retired`.",
+			Action:  "Close the incident.",
+			Keys:    "group epoch subscriptions reason",
+			Reasons: "served paused retired",
+		},
+		{
+			Type: EventSubscriptionStalled, Tone: ToneAttention, Sentence: "{work} stalled on {worker}.",
+			Meaning: "A subscription has an owner but makes no progress. `reason` is `not_moving` if it has " +
+				"been behind without advancing for `stuck_after`, `not_reporting` if its handler or step " +
+				"has been silent for too long, and `retry_postponed` if a failed step's retry is more " +
+				"than an hour away.",
+			Action: "Look for a failing message or a blocked handler.",
+			Keys:   "group epoch instance_id subscription position progress_at behind_seconds (reason)",
+			Alarm: &AlarmSpec{
+				Ended: EventSubscriptionStallEnded, Rank: 40,
+				Noun: NounSubscription, State: "stalled",
+				Resolved: "no subscription is stalled",
+				Advice:   "Read the log of the worker that `coordsvc workload show {group}` names.",
+			},
+		},
+		{
+			Type: EventSubscriptionStallEnded, Tone: ToneGood, Sentence: "The stall of {work} ended.",
+			Meaning: "The subscription is making progress again. The alarm also ends if the subscription is " +
+				"paused, removed or unserved. If it moves and stalls again, this alarm ends, and a new " +
+				"alarm names the new worker.",
+			Keys: "group epoch instance_id subscription",
+		},
+		{
+			Type: EventSubscriptionPaused, Tone: ToneNeutral, Sentence: "An operator paused {work}.",
+			Meaning: "An operator paused a subscription.",
+			Keys:    "group epoch subscriptions reason (deadline)",
+		},
+		{
+			Type: EventSubscriptionResumed, Tone: ToneGood, Sentence: "{work} may run again.",
+			Meaning: "A pause has ended, or coordsvc is retrying a subscription that it had left unassigned " +
+				"for crashing its workers. `reason` is `operator` or `expired`.",
+			Keys:    "group epoch subscriptions reason",
+			Reasons: "operator expired",
+		},
+		{
+			Type: EventSubscriptionOrphaned, Tone: ToneAttention,
+			Sentence: "Alarm: {worker} left {work} without a worker.",
+			Meaning: "These subscriptions have had no worker for longer than `alert_after`, and no workload " +
+				"declares them. `instance_id` is the former owner. A crash loop raises this alarm too, " +
+				"until a worker has run for a minute. `subscriptions` is empty if the crashing workers " +
+				"have no subscription in common.",
+			Action: "Start or repair a worker for them, or dismiss the orphans.",
+			Keys:   "group epoch instance_id subscriptions (detail) (crash_loop)",
+			Alarm: &AlarmSpec{
+				Ended: EventSubscriptionOrphanedEnded, Rank: 20,
+				Noun: NounSubscription, State: WordWithoutWorker,
+				Cause:    "no worker has taken over",
+				Resolved: "no subscription is without a worker or in a crash loop",
+			},
+		},
+		{
+			Type: EventSubscriptionOrphanedEnded, Tone: ToneGood, Sentence: "The alarm for {work} ended.",
+			Meaning: "All orphans of the worker in `instance_id` are resolved.",
+			Action:  "Close the incident.",
+			Keys:    "group epoch instance_id subscriptions",
+		},
+		{
+			Type: EventSubscriptionOverdue, Tone: ToneAttention,
+			Sentence: "Alarm: {worker} kept {work} past its deadline.",
+			Meaning: "A worker still reports work, although its drain deadline passed more than `alert_after` " +
+				"ago.",
+			Action: "End its process.",
+			Keys:   "group epoch instance_id (subscriptions)",
+			Alarm: &AlarmSpec{
+				Ended: EventSubscriptionOverdueEnded, Rank: 90,
+				Noun: NounWorker, State: "overdue",
+				Cause:    "work is still in flight after the drain's deadline",
+				Resolved: "no worker is overdue",
+				Advice: "Kill that process, or let it finish. If its drains usually take this long, raise its " +
+					"drain_timeout_seconds.",
+			},
+		},
+		{
+			Type: EventSubscriptionOverdueEnded, Tone: ToneGood, Sentence: "{worker} is no longer overdue.",
+			Meaning: "The overdue worker has ended, or is healthy again.",
+			Action:  "Close the incident.",
+			Keys:    "group epoch instance_id (subscriptions)",
+		},
+		{
+			Type: EventSubscriptionStuck, Tone: ToneAttention, Sentence: "Alarm: {worker} was stuck with {work}.",
+			Meaning: "A worker is stuck. This alarm follows `peer.stuck`, and lists the worker's " +
+				"subscriptions.",
+			Action: "Follow the runbook of `CoordsvcPeersStuck`.",
+			Keys:   "group epoch instance_id (subscriptions)",
+			Alarm: &AlarmSpec{
+				Ended: EventSubscriptionStuckEnded, Rank: 80,
+				Noun: NounWorker, State: "stuck",
+				Cause:    "work is in flight, and makes no progress",
+				Resolved: "no worker is stuck",
+				Advice: "Read that worker's log, and restart it if it hangs. If its work may take this long, " +
+					"raise the limit, as in `coordsvc workload set {group} stuck_after=1h`.",
+			},
+		},
+		{
+			Type: EventSubscriptionStuckEnded, Tone: ToneGood, Sentence: "The alarm for {worker} ended.",
+			Meaning: "The worker is no longer stuck.",
+			Action:  "Close the incident.",
+			Keys:    "group epoch instance_id (subscriptions)",
+		},
+		{
+			Type: EventRolloutFailing, Tone: ToneAttention, Sentence: "Alarm: {work} kept failing in the rollout.",
+			Meaning: "The verdict of the group's rollout has become `failing`. The event names up to 20 " +
+				"subscriptions that fail on the new version.",
+			Action: "Undo the rollout, or repair the cause. `coordsvc workload history` shows the error.",
+			Keys:   "group epoch subscriptions (version)",
+			Alarm: &AlarmSpec{
+				Ended: EventRolloutFailingEnded, Rank: 30,
+				Noun: "version", State: "failing",
+				Resolved: "no version is failing",
+				Advice:   "Roll that version back.",
+			},
+		},
+		{
+			Type: EventRolloutFailingEnded, Tone: ToneGood, Sentence: "The rollout is no longer failing.",
+			Meaning: "The rollout is no longer failing. The `reason` is `cleared` if the rollout continues, " +
+				"and `ended` if it was undone or replaced.",
+			Keys: "group epoch reason (version)",
+		},
+		{
+			Type: EventSubscriptionRewound, Tone: ToneAlarm,
+			Sentence: "Alarm: {work} went back to an older checkpoint.",
+			Meaning: "The store was restored or emptied, and running workers had newer checkpoints. These " +
+				"subscriptions continue from the store's older checkpoints.",
+			Action: "Follow the runbook of `CoordsvcCheckpointsRewound`.",
+			Keys:   "group epoch subscriptions",
+			Alarm: &AlarmSpec{
+				Ended: EventSubscriptionRewoundEnded, Rank: 60,
+				Noun: "checkpoint", State: "back at an older value",
+				Resolved: "no older checkpoint waits for a decision",
+			},
+		},
+		{
+			Type: EventSubscriptionRewoundEnded, Tone: ToneGood,
+			Sentence: "The alarm for the older checkpoint of {work} has ended.",
+			Meaning:  "The alarm has ended. `reason` is `replaced`, `accepted` or `expired`.",
+			Action:   "Close the incident.",
+			Keys:     "group epoch subscriptions reason",
+		},
+		{
+			Type: EventSubscriptionUnsaved, Tone: ToneAlarm, Sentence: "Alarm: a limit refused the saves of {work}.",
+			Meaning: "The checkpoints of these subscriptions have not been stored for `alert_after`, because " +
+				"of the limit that `reason` names.",
+			Action: "Follow the runbook of `CoordsvcCheckpointsUnsaved`.",
+			Keys:   "group epoch subscriptions reason",
+			Alarm: &AlarmSpec{
+				Ended: EventSubscriptionUnsavedEnded, Rank: 70,
+				Noun: "checkpoint", State: "not stored",
+				Resolved: "no save is refused",
+			},
+		},
+		{
+			Type: EventSubscriptionUnsavedEnded, Tone: ToneGood, Sentence: "The saves of {work} are no longer refused.",
+			Meaning: "The alarm has ended. `reason` is `saved`, `paused` or `retired`.",
+			Action:  "Close the incident.",
+			Keys:    "group epoch subscriptions reason",
+		},
+		{
+			Type: EventRunFailed, Tone: ToneAttention, Sentence: "{work} {end} on {worker}.",
+			Meaning: "Some of a worker's handlers failed, or the worker crashed. After three failures in a " +
+				"row, a subscription is reported at most once a minute.",
+			Action: "If the event repeats, look for a bad version or machine. The service retries by itself.",
+			Keys:   "group epoch instance_id subscriptions end (incarnation) (version) (detail)",
+		},
+	}
+}
