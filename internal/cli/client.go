@@ -152,7 +152,11 @@ func (f *clientFlags) send(ctx context.Context, r request) ([]byte, error) {
 		return nil, err
 	}
 	defer c.close()
-	return c.fetch(ctx, r)
+	response, err := c.fetch(ctx, r)
+	if exitCode(err) == exitUnreachable && !strings.HasPrefix(r.path, "/readyz") {
+		err = withUnreadyParts(ctx, *f, err)
+	}
+	return response, err
 }
 
 // tokenOf returns the bearer token from the file, if one is named, and otherwise from the environment. It is "" without

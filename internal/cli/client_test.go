@@ -120,7 +120,7 @@ func TestCall_AServiceThatStaysAwayHasItsExitCode(t *testing.T) {
 	s := newFakeService(t, answer{status: 503, body: "{}", header: map[string]string{"Retry-After": "30"}})
 	code, _, errOut := execute(t, nil, "heartbeat", "--server", s.URL, "--instance-id", "w1", "--timeout", "100ms")
 	assert.Equal(t, exitUnreachable, code, errOut)
-	assert.Len(t, s.asked, 1, "Retry-After is respected")
+	assert.Equal(t, []string{"POST /v1/heartbeats", "GET " + readinessPath}, s.asked, "Retry-After is respected")
 
 	gone := httptest.NewServer(http.NotFoundHandler())
 	gone.Close()

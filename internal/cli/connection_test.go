@@ -24,7 +24,7 @@ func TestInTurn_RepeatsARestartOnlyIfItCannotHaveArrived(t *testing.T) {
 	code, _, errOut := execute(t, nil, "workload", "restart", "g", "s", "--server", "http://127.0.0.1:1,"+s.URL)
 	assert.Equal(t, exitUnreachable, code)
 	assert.Contains(t, errOut, "may or may not")
-	assert.Len(t, s.asked, 2)
+	assert.Equal(t, []string{"GET " + readinessPath}, s.asked[2:])
 }
 
 func TestInTurn_LetsTheServiceSayWhetherItDidAnything(t *testing.T) {

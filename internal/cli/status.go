@@ -3,7 +3,6 @@ package cli
 import (
 	"context"
 	"errors"
-	"fmt"
 	"net/url"
 	"slices"
 	"strconv"
@@ -35,9 +34,6 @@ open alarm) or down (it is degraded, and nothing runs).`,
 		} else {
 			sum, err = printGroups(ctx, client, groups)
 		}
-		if err != nil && exitCode(err) == exitUnreachable {
-			return withUnreadyParts(ctx, *client, err)
-		}
 		if err != nil || !check {
 			return err
 		}
@@ -51,29 +47,6 @@ open alarm) or down (it is degraded, and nothing runs).`,
 		}
 		return checkStatus(sum, groups)
 	})
-}
-
-// withUnreadyParts adds the replicas' readiness problems to a failed call's error, which distinguishes an outage of the
-// store from one of the network. Without a leader the call times out, but each replica still answers its probe at once.
-func withUnreadyParts(ctx context.Context, client clientFlags, failure error) error {
-	const probeTimeout = 3 * time.Second
-	client.timeout = min(client.timeout, probeTimeout)
-	client.retries = 0
-	probe, err := get[rest.Readiness](ctx, &client, "/readyz?verbose")
-	if err != nil || len(probe.Reasons) == 0 {
-		return failure
-	}
-	var reasons strings.Builder
-	for _, reason := range probe.Reasons {
-		reasons.WriteString("\n  " + printableReason(reason))
-	}
-	return fmt.Errorf("%w\na replica is running, and reports:%s", failure, &reasons)
-}
-
-// printableReason joins a reason into one line. PostgreSQL's driver writes an indented line for each attempt to
-// connect.
-func printableReason(reason string) string {
-	return printable(strings.Join(strings.Fields(reason), " "))
 }
 
 // checkStatus returns an error if the service or a wanted group needs attention. A wanted group that does not exist is

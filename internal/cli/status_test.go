@@ -21,5 +21,11 @@ func TestStatus_ChecksThatCoordsvcCanWarnPeople(t *testing.T) {
 		code, _, errOut := execute(t, nil, "status", "--check", "--server", service.URL)
 		assert.Equal(t, want.code, code, fields)
 		assert.Regexp(t, want.says, errOut, fields)
+
+		const fine = `{"items": [{"group": "g", "health": {"state": "fine"}}]}`
+		service = newFakeService(t, answer{status: http.StatusOK, body: fine},
+			answer{status: http.StatusOK, body: "{" + fields + "}"})
+		code, _, _ = execute(t, nil, "status", "g", "--check", "--server", service.URL)
+		assert.Equal(t, want.code, code, "with a group: %s", fields)
 	}
 }

@@ -81,7 +81,10 @@ func (c *Coordinator) Run(ctx context.Context) error {
 				c.opts.Logger.Warn("the term ended", "error", err)
 			}
 			again = time.After(beginAgain)
+		} else if !leaderless.IsZero() {
+			again = time.After(time.Second)
 		}
+		c.noteStoreFault()
 		select {
 		case <-ctx.Done():
 			return ctx.Err()
@@ -177,8 +180,18 @@ func (c *Coordinator) Tick() {
 	if !c.opts.Elector.IsLeader() {
 		c.monitor.CallerRefused(monitor.NoLeader)
 	}
+	if c.ledger.StoreOutage() != nil || !c.opts.Elector.IsLeader() {
+		c.noteStoreFault()
+	}
 	c.monitor.Tick()
 	c.monitor.RecordWriterDelay(c.writerDelay())
+}
+
+// noteStoreFault tells the monitor if the store is unavailable.
+func (c *Coordinator) noteStoreFault() {
+	if store := c.Health()[0]; !store.Ready && !c.Loading() {
+		c.monitor.RecordStoreFault(store.Reason)
+	}
 }
 
 // writerDelay returns how long the oldest command has waited for the writer. It returns 0 during an outage of the

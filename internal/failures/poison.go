@@ -59,7 +59,8 @@ const (
 	longestRest = 16 * time.Minute
 )
 
-// Neighbour is another subscription of the group at the time of a crash.
+// Neighbour is another subscription of the group at the time of a crash. IsPoison uses neighbours to tell one bad
+// subscription from an outage.
 type Neighbour struct {
 	*History
 

@@ -55,9 +55,10 @@ func serviceEvents() []EventSpec {
 		},
 		{
 			Type: EventStoreFilling, Tone: ToneAlarm, Sentence: "Alarm: the store is filling up.",
-			Meaning: "etcd or Redis uses 70% of its limit. `reason` has the size and the remedy.",
-			Action:  "Follow the runbook of `CoordsvcStoreFilling`.",
-			Keys:    "epoch reason",
+			Meaning: "etcd or Redis uses 70% of its limit, or the embedded store's disk is nearly full. " +
+				"`reason` has the size and the remedy.",
+			Action: "Follow the runbook of `CoordsvcStoreFilling`.",
+			Keys:   "epoch reason",
 			Alarm: &AlarmSpec{
 				Ended: EventStoreFillingEnded, Rank: 100,
 				State:      "The store of coordsvc is filling up. When it is full, no work moves.",
@@ -67,7 +68,7 @@ func serviceEvents() []EventSpec {
 		},
 		{
 			Type: EventStoreFillingEnded, Tone: ToneGood, Sentence: "The store has room again.",
-			Meaning: "The store uses under 65% of its limit again.",
+			Meaning: "The store has room again.",
 			Action:  "Close the alert.",
 			Keys:    "epoch",
 		},
@@ -110,7 +111,7 @@ func serviceEvents() []EventSpec {
 		},
 		{
 			Type: EventDetectionSuspendedEnded, Tone: ToneGood, Sentence: "Crash detection works again.",
-			Meaning: "Crash detection has worked for a whole heartbeat timeout.",
+			Meaning: "Crash detection works again.",
 			Action:  "Close the alert.",
 			Keys:    "epoch",
 		},
@@ -130,8 +131,7 @@ func serviceEvents() []EventSpec {
 		},
 		{
 			Type: EventWebhookBrokenEnded, Tone: ToneGood, Sentence: "A webhook is no longer broken.",
-			Meaning: "No alarm waits for that webhook any more, or a person has enabled, disabled or removed " +
-				"it.",
+			Meaning: "The webhook has accepted a call, or a person has enabled, disabled or removed it.",
 			Action: "Close the alert.",
 			Keys:   "epoch webhook_id",
 		},

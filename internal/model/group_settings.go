@@ -102,3 +102,14 @@ func (c *Config) Overridden(s Workloads, group string) (warnings []string) {
 	}
 	return warnings
 }
+
+// LongTimeout is the longest heartbeat timeout that every interruption of the service restarts.
+const LongTimeout = 30 * time.Second
+
+// GraceOf returns the least time that a worker gets to reach the service after any interruption.
+func GraceOf(timeout time.Duration) time.Duration {
+	if timeout > LongTimeout {
+		return LongTimeout / 2
+	}
+	return timeout
+}

@@ -47,7 +47,9 @@ func (p *PartHealth) OverloadWarning() string {
 type Fill struct {
 	// Used and Limit are in bytes. Limit is 0 if there is none.
 	Used, Limit int64
-	Remedy      string
+	// Free is the space that is left on the embedded store's disk, and NeedsFree what should be. Both are 0 for others.
+	Free, NeedsFree int64
+	Remedy          string
 	// Unknown is true if the engine has a limit, but has not shown its size.
 	Unknown bool
 }
@@ -67,8 +69,16 @@ func (f Fill) Percent() int {
 	return int(100 * f.Used / f.Limit)
 }
 
+// IsRoomy reports whether the store has so much room that its alarm can end without flapping.
+func (f Fill) IsRoomy() bool {
+	return !f.Unknown && f.Percent() < RoomyPercent && f.Free >= f.NeedsFree+f.NeedsFree/10
+}
+
 // Warning has the size and the remedy, or is "" while there is room.
 func (f Fill) Warning() string {
+	if f.Free < f.NeedsFree {
+		return fmt.Sprintf("Its disk has %d MiB free, and should have %d MiB. %s", f.Free>>20, f.NeedsFree>>20, f.Remedy)
+	}
 	if f.Percent() < FillingPercent {
 		return ""
 	}

@@ -43,10 +43,14 @@ const (
 type interruptions struct {
 	// writeTook is the duration of this replica's last write to the store.
 	writeTook atomic.Int64
+	// blindFor is the longest time that any group's workers get after each restart of their timeouts.
+	blindFor atomic.Int64
 
 	mu     sync.Mutex
 	newest notify.Interruption
 	cause  Cause
+	// storeFault is the store's error if it has been unavailable since detection last worked, or "".
+	storeFault string
 	// expiredAt is when the writer last applied the expired timeouts, or began its term.
 	expiredAt time.Time
 }
@@ -54,6 +58,14 @@ type interruptions struct {
 // RecordWriteDuration records how long the store has taken for a write.
 func (m *Monitor) RecordWriteDuration(took time.Duration) {
 	m.interruptions.writeTook.Store(int64(took))
+}
+
+// RecordStoreFault records why the store is unavailable, so that an alarm can name that as its cause.
+func (m *Monitor) RecordStoreFault(reason string) {
+	i := &m.interruptions
+	i.mu.Lock()
+	defer i.mu.Unlock()
+	i.storeFault = reason
 }
 
 // RecordLeaderless records that this replica has known no leader from a time until now.
@@ -65,7 +77,7 @@ func (m *Monitor) interrupt(cause Cause, since time.Time) {
 	steady := steadyAfter
 	// These causes restart the timeouts, so detection works again only after a whole timeout.
 	if cause <= pausedProcess {
-		steady = min(m.rules.LongestTimeout(), maxSteadyAfter) + storeTime
+		steady = time.Duration(m.interruptions.blindFor.Load()) + storeTime
 	}
 	i := &m.interruptions
 	i.mu.Lock()
@@ -97,9 +109,16 @@ func (m *Monitor) reportInterruption(d *state.Draft) {
 		i.newest.From = i.newest.To
 	}
 	newest := i.newest
-	cause := i.cause
+	cause, storeFault := i.cause, i.storeFault
+	if !d.Now.Before(newest.WorksAt) {
+		i.storeFault = ""
+	}
 	i.mu.Unlock()
-	if d.Now.Before(newest.WorksAt) {
+	switch {
+	case !d.Now.Before(newest.WorksAt):
+	case storeFault != "" && (cause == NoLeader || cause == stalledWriter):
+		newest.Reason = "The store was unavailable: " + model.TruncateDetail(model.MaskSecrets(storeFault))
+	default:
 		newest.Reason = m.explain(cause)
 	}
 	notify.UpdateSuspensionAlarm(d, newest)

@@ -34,12 +34,15 @@ func (m *Monitor) UntilDue(v *state.State) time.Duration {
 // Reconcile adds the effects of expired timeouts and of earlier changes to a ledger entry, until the entry is full.
 func (m *Monitor) Reconcile(d *state.Draft) {
 	m.announceTerm(d)
+	m.followClock(d)
+	m.recordListening(d)
 	m.reportRollback(d)
 	notify.UpdateStoreAlarm(d, m.storeFill())
 	peers.RecordBusOutage(d, m.IsBusDown())
 	notify.UpdateBusAlarm(d, m.busFault())
 	m.reportInterruption(d)
 	d.QuietUntil = m.GraceUntil(d.Now)
+	d.UnheardUntil = m.afterRestart(d.Now, m.rules.ShortestTimeout())
 	d.Heard = m.Presence.LastSeen
 	m.scales.updateWeights(d)
 	unrecorded := takeover.MarkDelivered(d, m.delivered.take())
@@ -187,5 +190,9 @@ func (m *Monitor) expirePeer(d *state.Draft, name string) {
 	if at, broken := m.breaks.brokenSince(name); broken && p.Placement != nil && !p.Gone() {
 		peers.RecordDisconnect(d, p, at)
 	}
-	m.rules.Peers().ExpirePeer(d, name, m.Presence.LastSeen(name))
+	heard := m.Presence.LastSeen(name)
+	if !heard.IsZero() {
+		heard = d.Now.Add(heard.Sub(d.Now)) // in today's wall time, even if the clock has stepped
+	}
+	m.rules.Peers().ExpirePeer(d, name, heard)
 }

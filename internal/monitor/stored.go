@@ -15,6 +15,9 @@ func (m *Monitor) Stored(d *state.Draft) {
 	for _, group := range d.ChangedOverrides() {
 		m.applyWorkloadSettings(&d.State, group)
 	}
+	for _, group := range d.ChangedWorkloads() {
+		m.updateBlindTime(&d.State, group)
+	}
 	for _, name := range d.WrittenPeers() {
 		m.updatePeer(d, name)
 	}

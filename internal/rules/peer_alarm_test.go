@@ -57,8 +57,8 @@ func TestDismissalOf_EndsOnlyUndeclaredOrphansAndTheirAlarm(t *testing.T) {
 	c := newCrew(t)
 	c.beats(0, "a", 0, "declared", "own")
 	c.status(stopped, "a")
-	c.status(time.Minute, "a")
 	c.declare(func(w *model.Workload) { w.DismissAfter = time.Hour }, "declared")
+	c.status(time.Minute, "a")
 	orphanOf := func(sub string) *state.Orphan {
 		return c.draft.Peers.LookUp(model.DefaultGroup, "a").Episode.Find(sub)
 	}
@@ -87,16 +87,6 @@ func TestDismissalOf_NamesThatNeverReturnLeaveNothing(t *testing.T) {
 	c.status(48*time.Hour, "new")
 	assert.Zero(t, c.draft.PeerAlarms.Len())
 	assert.Nil(t, c.draft.Peers.LookUp(model.DefaultGroup, "pod-0"))
-}
-
-func TestUpdateAlarms_ADeclaredOrphanIsLeftToUnserved(t *testing.T) {
-	t.Parallel()
-	c := newCrew(t)
-	c.beats(0, "a", 0, "s")
-	c.status(timeout+1, "a")
-	c.status(time.Minute, "a")
-	c.declare(nil, "s")
-	assert.Equal(t, []string{"subscription.orphaned_ended a [s]"}, c.alarms())
 }
 
 func TestUpdateAlarms_AnOverdueWorkerRaisesItsAlarmAfterAlertAfter(t *testing.T) {

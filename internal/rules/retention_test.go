@@ -105,7 +105,7 @@ func TestAdmit_AReplacementTakesThePlaceOfACrashedWorker(t *testing.T) {
 
 func TestForget_GivesAPeerWithSeveralHeartbeatsAMinuteToReturn(t *testing.T) {
 	t.Parallel()
-	for beyondHalf, left := range map[time.Duration]int{0: 0, 1: 1} {
+	for beyondHalf, kept := range map[time.Duration]bool{0: false, 1: true} {
 		r, d := emptyService()
 		d.Open(start)
 		hb := &model.Heartbeat{Group: "g", InstanceID: "a", Subscriptions: []string{"s"}}
@@ -115,6 +115,6 @@ func TestForget_GivesAPeerWithSeveralHeartbeatsAMinuteToReturn(t *testing.T) {
 		r.Peers().ExpirePeer(d, state.Name("g", "a"), start.Add(r.Timeout(d, "g")/2+beyondHalf))
 		r.Memory = func() model.MemoryUse { return model.MemoryUse{Fill: 2} }
 		r.Peers().ForgetDeparted(d)
-		assert.Equal(t, left, d.Peers.Len())
+		assert.Equal(t, kept, d.Peers.LookUp("g", "a") != nil)
 	}
 }

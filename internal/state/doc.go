@@ -5,10 +5,20 @@
 //
 // The name of a record's file begins with its subject, as in rules: peer, takeover, placement, election, notify, audit.
 //
+// # Terms
+//
+//   - An entry is one atomic write to the store. It has many records (see draft_size.go), and a number that only grows.
+//     Fencing tokens, epochs and positions in the event stream come from those numbers.
+//   - The draft is the next entry while it is being computed: the state with the changes so far, the time, the events,
+//     and the queues of records that those changes affect. Readers see none of it until the entry is stored.
+//   - A streak is a run of consecutive crashes or failures of one subscription, without a stable run between them. A
+//     long streak is a crash loop.
+//   - A former value is a checkpoint that was overwritten by a restore, a removal, an operator or a rollout. It is kept
+//     for a while, so that a person can undo the loss.
+//
 // # Stored records
 //
-// One entry writes many records (see draft_size.go), and has a number that only grows. Fencing tokens, epochs and
-// positions in the event stream come from those numbers. A key begins with its family:
+// A key begins with its family:
 //
 //	peer/               a peer with its drain and orphans
 //	claim/              a subscription's newest claim

@@ -22,6 +22,8 @@ type Draft struct {
 	// QuietUntil is the end of a grace period that follows a failover, or a freeze of the service's process. Until
 	// then, the rules emit no subscription.unserved event, and keep waiting for replaced processes.
 	QuietUntil time.Time
+	// UnheardUntil is when a whole heartbeat timeout will have passed since then. It is later for long timeouts.
+	UnheardUntil time.Time
 	// Heard returns when a peer's newest heartbeat arrived, which is not stored. Read it with LastHeard.
 	Heard func(peer string) time.Time
 	// PreviousHeartbeat is when the previous heartbeat arrived from the peer that is being updated, or zero if there

@@ -23,6 +23,11 @@ type Peer struct {
 	// LastSeen is when the peer's last heartbeat arrived, or zero if it has never sent one. It is refreshed only when
 	// something else in the record changes. Package presence has the current value.
 	LastSeen time.Time `json:"heard,omitzero"`
+	// HeardIn is the number of an entry in the last term in which a peer with a long timeout was heard.
+	HeardIn uint64 `json:"heard_in,omitempty"`
+	// SilentSince is set if the peer has timed out under a leader that never heard it. Its last heartbeat came at some
+	// time between LastSeen and SilentSince.
+	SilentSince time.Time `json:"silent_since,omitzero"`
 	// OverBus is true if the peer sends its heartbeats over the message bus. It tells a new leader that the peer cannot
 	// be heard while the bus is down. A heartbeat over HTTP clears it only when something else in the record changes.
 	OverBus bool `json:"over_bus,omitempty"`

@@ -91,7 +91,7 @@ func (c *CrashStreak) IsOpen() bool { return c != nil && c.Count > 0 }
 // IsLoop reports whether the streak has become a crash loop. The receiver may be nil.
 func (c *CrashStreak) IsLoop() bool { return c != nil && c.AlarmID != "" }
 
-// InterruptsWork reports whether the streak is a loop that keeps the subscription's work from being done.
+// InterruptsWork reports whether this is a crash loop, and no other worker covers the subscription.
 func (c *CrashStreak) InterruptsWork() bool { return c.IsLoop() && !c.Covered }
 
 // String says how often the workers have crashed, as in "crashed 5 times in 4 min, last on task-7".

@@ -104,7 +104,7 @@ func (d *Draft) EndTrial(group string) { d.endedTrials.Insert(group) }
 // EndedTrials pops and yields the groups that EndTrial has queued.
 func (d *Draft) EndedTrials() iter.Seq[string] { return popAll(&d.endedTrials) }
 
-// NextCheck returns the earliest time that EnqueueGroupAt has noted for a group, or zero.
+// NextCheck returns when the rules must next evaluate a group, or zero.
 func (d *Draft) NextCheck(group string) time.Time {
 	if key, found := d.nextCheck[group]; found {
 		return timeOfKey(key)

@@ -176,7 +176,7 @@ func (d *Draft) SampleBeforeRollout(group string) {
 	d.preludes[group] = AddSample(d.preludes[group], Sample{Segments: d.Segments(group, nil), At: d.Now.UnixMilli()})
 }
 
-// AdoptEarlySamples starts the log of a new rollout with the samples that SampleBeforeRollout has taken.
+// AdoptEarlySamples starts the log of a new rollout with the chart's points from before the new version appeared.
 func (d *Draft) AdoptEarlySamples(r *Rollout) {
 	d.editLog(r, &RolloutLog{Group: r.Group, Number: r.Number, Samples: d.preludes[r.Group]})
 	delete(d.preludes, r.Group)

@@ -16,6 +16,8 @@ type SkippedRange struct {
 	// LastSkipped is the highest skipped entry number. The new leader's first ledger entry has the number LastSkipped +
 	// 1.
 	LastSkipped uint64 `json:"began"`
+	// Listened is Listening.Total at the beginning of the term, or nil if that leader did not record it.
+	Listened *time.Duration `json:"listened_ns,omitempty"`
 }
 
 // Terms lists the entry numbers that each recent leader skipped when it took over, oldest leader first.
@@ -25,7 +27,8 @@ type Terms struct {
 	BeganAt time.Time `json:"began_at,omitzero"`
 	// VoidTokens is the highest fencing token that a restore has invalidated, in all groups. `coordsvc store restore`
 	// sets it to the last entry number that it skips.
-	VoidTokens uint64 `json:"void_tokens,omitempty"`
+	VoidTokens uint64    `json:"void_tokens,omitempty"`
+	Listening  Listening `json:"listening,omitzero"`
 }
 
 // TermLog is the table that stores the single Terms record.
@@ -96,7 +99,7 @@ func (s *State) NewestEntry() uint64 {
 func (d *Draft) BeginTerm(g SkippedRange) {
 	old := d.Terms.record()
 	kept := old.Gaps[max(0, len(old.Gaps)-keptTerms+1):]
-	terms := &Terms{Gaps: append(slices.Clone(kept), g), VoidTokens: old.VoidTokens}
+	terms := &Terms{Gaps: append(slices.Clone(kept), g), VoidTokens: old.VoidTokens, Listening: old.Listening}
 	setRecord(&d.Terms.anyTable, &d.State, termsName, terms)
 }
 

@@ -156,6 +156,8 @@ func (a *alarmState) isRedundant(w *state.Webhook) bool {
 	d := a.delivery
 	open := a.problem.Count
 	switch {
+	case w.Broken() && !w.FailingSince.IsZero(): // only an accepted call shows that it works again
+		return false
 	case w.Format == state.FormatPagerDuty: // a trigger would reopen an alert that a person has resolved
 		return open > 0 && !a.hasGrown() && !d.Manual && !a.resolvesSecondIncident()
 	case open > 0:

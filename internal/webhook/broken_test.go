@@ -145,6 +145,10 @@ func TestCanWarnPeople_ThePingsStopIfEveryWebhookForPeopleIsBroken(t *testing.T)
 			slack, http.StatusGone,
 			&Registration{Format: "slack", EventTypes: []string{"subscription.rollout_failing"}}, false,
 		},
+		"beside a pager for one kind": {
+			slack, http.StatusGone,
+			&Registration{Format: "slack", EventTypes: []string{"subscription.unserved"}}, false,
+		},
 		"beside a pager": {
 			slack, http.StatusGone, &Registration{Format: "pagerduty", RoutingKey: routingKey}, true,
 		},
@@ -167,6 +171,23 @@ func TestCanWarnPeople_ThePingsStopIfEveryWebhookForPeopleIsBroken(t *testing.T)
 			assert.NotEmpty(t, o.after(2*time.Minute, "switch"), "%s: a person has disabled it", name)
 		})
 	}
+}
+
+func TestAlarmWaitsSince_OnlyAnAcceptedCallEndsTheAlarm(t *testing.T) {
+	t.Parallel()
+	withOffice(t, func(t *testing.T, o *office) {
+		o.add("switch", 0, Registration{Format: "ping"})
+		o.add("chat", http.StatusNotFound, Registration{Format: "slack"})
+		o.declare("g", "s")
+		o.after(state.BrokenAfter+2*time.Second, "switch")
+		o.declare("g")
+		assert.Empty(t, o.after(10*time.Minute, "switch"), "the outage is over, but the chat is still broken")
+		o.responds("chat", 0)
+		told := o.after(2*time.Minute, "chat")
+		require.Len(t, told, 1)
+		assert.Contains(t, told[0], "it missed the alarm subscription.unserved that began at")
+		assert.NotEmpty(t, o.after(time.Minute, "switch"))
+	})
 }
 
 func TestHearsOfBroken_ATeamHearsOnlyOfItsOwnWebhooks(t *testing.T) {

@@ -41,7 +41,7 @@ func newMessage(w *state.Webhook, e *model.Event, a *alarmState, dashboard strin
 		m.kind, m.status = e.Type, "info"
 		m.subscriptions, m.worker = joinSomeNames(names, len(names)), e.Data.InstanceID
 	case a.problem.Count == 0:
-		m.lines = a.resolvedLines()
+		m.lines = append(a.resolvedLines(), a.missedLine(w))
 		m.kind, m.status = a.Ended, statusResolved
 	default:
 		names := a.NewestNames(a.view, a.group, namesInMessage)
@@ -92,6 +92,15 @@ func (a *alarmState) resolvedLines() []string {
 		fmt.Sprintf("Resolved in %s: %s.", clipName(a.group), a.Resolved),
 		fmt.Sprintf("The group is %s: %s.", a.health.Level, clip(a.health.Reason, maxMessageDetail)),
 	}
+}
+
+// missedLine says that a broken webhook has missed the beginning of an alarm that has ended, or returns "".
+func (a *alarmState) missedLine(w *state.Webhook) string {
+	if !w.Broken() || a.lastSentCount > 0 || a.delivery.EventType != a.Raised {
+		return ""
+	}
+	return fmt.Sprintf("This webhook was failing, so it missed the alarm %s that began at %s.", a.Raised,
+		a.delivery.EventTimestamp.Format(time.RFC3339))
 }
 
 // lines returns the lines of a message about an alarm: the group's health, the count, the commonest cause and a few

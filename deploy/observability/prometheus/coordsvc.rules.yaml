@@ -97,12 +97,14 @@ groups:
           runbook_url: "{{ with $externalLabels.coordsvc_url }}{{ . }}/{{ end }}docs/runbooks.md#coordsvcstorenotready"
 
       - alert: CoordsvcStoreFilling
-        expr: max by (job, namespace) (coordsvc_store_used_percent) >= 70
+        expr: >-
+          max by (job, namespace) (coordsvc_store_used_percent) >= 70
+          or max by (job, namespace) (coordsvc_service_alarms{type="store.filling"}) > 0
         for: 1m
         labels: { severity: critical }
         annotations:
           summary: The store of coordsvc is filling up.
-          description: The store of {{ $labels.job }} uses {{ $value }}% of its limit.
+          description: The store of {{ $labels.job }} is close to its limit, or its disk is nearly full.
           runbook_url: "{{ with $externalLabels.coordsvc_url }}{{ . }}/{{ end }}docs/runbooks.md#coordsvcstorefilling"
 
       - alert: CoordsvcStoreRolledBack

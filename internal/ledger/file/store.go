@@ -35,6 +35,7 @@ type Store struct {
 	// dirUnsynced is true if the file was replaced, and the directory has not been synced since. compactFailed is true
 	// if the last compaction has failed.
 	dirUnsynced, compactFailed bool
+	space                      space
 }
 
 var _ ledger.Store = (*Store)(nil)

@@ -3,6 +3,8 @@ package presence
 import (
 	"slices"
 	"time"
+
+	"github.com/coordsvc/coordsvc/internal/model"
 )
 
 // busState tracks whether the bus delivers heartbeats. It has a clock that runs only while the bus is connected.
@@ -73,7 +75,7 @@ func (p *Presence) BusUp(backlogUntil time.Time, longest time.Duration) {
 	}
 	p.bus.down = false
 	p.bus.upAt = p.timeouts.RunningTime()
-	var spent []*peerState
+	var spent, long []*peerState
 	p.timeouts.RestartIf(func(name string) bool {
 		s := p.peers[name]
 		if s.overBus && !s.afterOutage.begun {
@@ -81,9 +83,14 @@ func (p *Presence) BusUp(backlogUntil time.Time, longest time.Duration) {
 		}
 		if s.overBus && now-s.afterOutage.from >= s.timer.Timeout() {
 			spent = append(spent, s)
+		} else if s.overBus && s.timer.Timeout() > model.LongTimeout {
+			long = append(long, s)
 		}
 		return s.overBus
 	})
+	for _, s := range long {
+		p.timeouts.Extend(&s.timer, max(s.timer.Timeout()-(now-s.afterOutage.from), model.GraceOf(s.timer.Timeout())))
+	}
 	for _, s := range spent {
 		p.timeouts.Expire(&s.timer)
 	}

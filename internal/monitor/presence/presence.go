@@ -54,7 +54,7 @@ func (p *Presence) RestartAfterPause(pause time.Duration) (all bool) {
 	all = true
 	p.timeouts.RestartIf(func(name string) bool {
 		s := p.peers[name]
-		restart := !s.restartedForPause || pause > s.timer.Timeout()/2
+		restart := !s.restartedForPause && !s.continued || pause > s.timer.Timeout()/2
 		s.restartedForPause = true
 		s.answers.unconfirmedSince = time.Time{}
 		all = all && restart
@@ -63,14 +63,50 @@ func (p *Presence) RestartAfterPause(pause time.Duration) (all bool) {
 	return all
 }
 
-// RestartAll gives every peer its full heartbeat timeout again.
-func (p *Presence) RestartAll() {
+// RestartAll gives every peer its full heartbeat timeout again. since is when the service began to refuse
+// callers without a break. A long timeout restarts for only one such period between two heartbeats, unless the period
+// is half as long as the timeout. Otherwise it keeps what is left, but at least its grace period.
+func (p *Presence) RestartAll(since time.Time) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	var continued []*peerState
 	p.timeouts.RestartIf(func(name string) bool {
-		p.peers[name].answers.unconfirmedSince = time.Time{}
+		s := p.peers[name]
+		s.answers.unconfirmedSince = time.Time{}
+		if s.continued && !s.restartedFor.Equal(since) && p.now().Sub(since) < s.timer.Timeout()/2 {
+			continued = append(continued, s)
+			return false
+		}
+		s.continued = s.timer.Timeout() > model.LongTimeout
+		s.restartedFor = since
 		return true
 	})
+	for _, s := range continued {
+		if grace := model.GraceOf(s.timer.Timeout()); p.timeouts.Remaining(&s.timer) < grace {
+			p.timeouts.Extend(&s.timer, grace)
+		}
+	}
+}
+
+// Continue leaves a running long timeout only the time that earlier leaders have not waited yet.
+func (p *Presence) Continue(name string, left time.Duration) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	s := p.peers[name]
+	s.continued = true
+	s.afterOutage = grace{begun: true, from: p.connectedTime() - (s.timer.Timeout() - left)}
+	p.timeouts.Extend(&s.timer, left)
+}
+
+// ShiftClock moves what is known of the peers in wall time, after the service's clock has stepped.
+func (p *Presence) ShiftClock(by time.Duration) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for _, s := range p.peers {
+		for i := range s.clock.offsets {
+			s.clock.offsets[i] += by
+		}
+	}
 }
 
 // Expect starts a peer's heartbeat timeout. If it is already running with that length, Expect does nothing.

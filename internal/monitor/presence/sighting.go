@@ -29,6 +29,10 @@ type peerState struct {
 	// restartedForPause is true if this timeout was restarted because the service's process had been frozen. The peer's
 	// next heartbeat clears it.
 	restartedForPause bool
+	// continued is true if a long timeout has had its one restart since the peer's last heartbeat.
+	continued bool
+	// restartedFor is the beginning of the period of refusals for which the timeout was last restarted.
+	restartedFor time.Time
 	// afterOutage is the grace period that began when the bus first came back after the peer's last heartbeat.
 	afterOutage grace
 	clock       clockEstimator
@@ -61,6 +65,7 @@ func (s *peerState) recordArrival(now time.Time, overBus bool) {
 	}
 	s.overBus = overBus
 	s.restartedForPause = false
+	s.continued = false
 	s.excused = 0
 	s.afterOutage = grace{}
 }

@@ -24,6 +24,8 @@ type departure struct {
 
 	// at is when it was last heard, or when it stopped the work.
 	at time.Time
+	// mayBeEarlier is true if coordsvc knows only that the worker has been silent since at.
+	mayBeEarlier bool
 }
 
 func departureOf(p *state.Peer, sub string) (_ departure, found bool) {
@@ -33,7 +35,8 @@ func departureOf(p *state.Peer, sub string) (_ departure, found bool) {
 	d := departure{OrphanRef: p.RefTo(p.Episode.Find(sub))}
 	d.at = d.StoppedAt()
 	if p.TimedOut() && !d.Dropped && !p.LastSeen.IsZero() {
-		d.at = p.LastSeen
+		d.at = cmp.Or(p.SilentSince, p.LastSeen)
+		d.mayBeEarlier = !p.SilentSince.IsZero()
 	}
 	return d, true
 }
@@ -118,7 +121,11 @@ func describeDepartures(s *state.State, now time.Time, all []departure) string {
 	if version := cmp.Or(newest.Episode.Version, newest.Peer.Version()); version != "" {
 		text += " (version " + shortName(version) + ")"
 	}
-	text += " " + newest.verbPhrase() + " " + spelling.Age(now.Sub(newest.at)) + " ago"
+	text += " " + newest.verbPhrase()
+	if newest.mayBeEarlier {
+		text += " at least"
+	}
+	text += " " + spelling.Age(now.Sub(newest.at)) + " ago"
 	others := all[1:]
 	if len(others) == 0 {
 		return text

@@ -97,7 +97,7 @@ func OfPlacement(s *state.State, now time.Time, x *state.Placement) Status {
 	down := !x.DownSince.IsZero()
 	status := Status{
 		Since: x.DownSince, Obstacle: placement.Obstacle(s, x), StopsLate: stopsLate(s, now, x),
-		NeedsPerson: x.Unserved,
+		NeedsPerson: x.Unserved || down && placement.HasOrphanAlarm(s, x),
 	}
 	switch {
 	case status.StopsLate:

@@ -3,6 +3,7 @@ package notify
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
@@ -20,7 +21,8 @@ import (
 //	cleared             a delivery succeeds or is no longer needed, and no failed message is left waiting
 //	cleared             a test succeeds, or a person enables the webhook
 //
-// A message that is given up does not clear it, because nobody has been told.
+// A message that is given up does not clear it, because nobody has been told. A broken webhook needs every message until
+// it has accepted one, so only an accepted call ends its alarm.
 
 // AnnounceBrokenWebhooks raises and ends the alarm webhook.broken.
 func AnnounceBrokenWebhooks(d *state.Draft) {
@@ -109,22 +111,24 @@ func isAboutBroken(t model.EventType) bool {
 	return t == model.EventWebhookBroken || t == model.EventWebhookBrokenEnded
 }
 
-// AlarmsReachNobody reports whether a chat or pager for all groups is broken, and no other one would get an alarm about
-// work that is not running.
-func AlarmsReachNobody(s *state.State) (broken bool) {
+// AlarmsReachNobody reports whether some kind of alarm goes only to broken ones among the chats and pagers for all
+// groups.
+func AlarmsReachNobody(s *state.State) bool {
 	if s.Webhooks.BrokenOf("").Len == 0 {
 		return false
 	}
-	for _, w := range s.Webhooks.All() {
-		switch {
-		case !w.NotifiesPeople() || !w.InUse() || len(w.Groups) > 0:
-		case w.Broken():
-			broken = true
-		case Subscribes(w, model.EventSubscriptionOrphaned) || Subscribes(w, model.EventSubscriptionUnserved):
-			return false
+	return slices.ContainsFunc(alarms, func(a Alarm) (lost bool) {
+		for _, w := range s.Webhooks.All() {
+			if !w.NotifiesPeople() || !w.InUse() || len(w.Groups) > 0 || !Subscribes(w, a.Raised) {
+				continue
+			}
+			if !w.Broken() {
+				return false
+			}
+			lost = true
 		}
-	}
-	return broken
+		return lost
+	})
 }
 
 func brokenWebhookQueries() AlarmQueries {

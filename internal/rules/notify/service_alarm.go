@@ -12,10 +12,10 @@ import (
 // UpdateStoreAlarm raises or ends the alarm store.filling, according to how full the store is.
 func UpdateStoreAlarm(d *state.Draft, f model.Fill) {
 	switch raised := d.StoreAlarms.Filling() != nil; {
-	case !raised && f.Percent() >= model.FillingPercent:
+	case !raised && f.Warning() != "":
 		d.PutStoreAlarm(&state.ServiceAlarm{Since: d.Now.UTC(), Reason: f.Warning()})
 		d.Emit(model.EventStoreFilling, model.EventData{Reason: f.Warning()})
-	case raised && !f.Unknown && f.Percent() < model.RoomyPercent:
+	case raised && f.IsRoomy():
 		d.PutStoreAlarm(nil)
 		d.Emit(model.EventStoreFillingEnded, model.EventData{})
 	}

@@ -72,7 +72,9 @@ func (a *alarmBuilder) findOrphans(p *state.Peer) {
 	a.findLostGroup(p)
 	usesClaims := a.d.UsesClaims(p.Group)
 	for o := range p.Episode.Open() {
-		if hasOtherAlarm(&a.d.State, p.Group, o.Subscription) {
+		// If the subscription is declared during its alarm, this alarm goes on, so that the outage stays one incident.
+		goesOn := a.old.Covers(o.Subscription) && !a.d.Crashes.Of(p.Group, o.Subscription).IsLoop()
+		if hasOtherAlarm(&a.d.State, p.Group, o.Subscription) && !goesOn {
 			continue
 		}
 		if at := DismissalTime(a.d, p.RefTo(o)); !at.IsZero() {

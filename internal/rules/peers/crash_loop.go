@@ -116,7 +116,7 @@ func (r Rules) EndSteadyStreaks(d *state.Draft) {
 	}
 }
 
-// countEnd applies the end of a process to a streak. Applying it twice changes nothing.
+// countEnd updates the count of consecutive crashes after a process has ended. A repeat changes nothing.
 func (r Rules) countEnd(d *state.Draft, streak *state.CrashStreak, end *state.ProcessEnd) {
 	last := &streak.Last
 	isLater := end.BeganAt.After(last.BeganAt)

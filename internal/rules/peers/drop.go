@@ -9,13 +9,13 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// dropRoom is the space left in a peer's record for more orphans and dropped subscriptions. The record must stay small
+// recordSpaceLeft is the space left in a peer's record for more orphans and dropped subscriptions. The record must stay small
 // enough for one ledger entry.
-type dropRoom struct{ names, bytes int }
+type recordSpaceLeft struct{ names, bytes int }
 
-func remainingRoom(p *state.Peer) *dropRoom {
+func remainingRoom(p *state.Peer) *recordSpaceLeft {
 	limits := model.DefaultLimits()
-	room := &dropRoom{limits.Subscriptions, limits.SubscriptionsBytes}
+	room := &recordSpaceLeft{limits.Subscriptions, limits.SubscriptionsBytes}
 	for _, drop := range p.Drops {
 		room.take(drop.Subscription)
 	}
@@ -30,7 +30,7 @@ func remainingRoom(p *state.Peer) *dropRoom {
 	return room
 }
 
-func (r *dropRoom) take(sub string) bool {
+func (r *recordSpaceLeft) take(sub string) bool {
 	r.names--
 	r.bytes -= len(sub)
 	return r.names >= 0 && r.bytes >= 0

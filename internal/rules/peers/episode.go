@@ -15,6 +15,7 @@ func (r Rules) markDeparted(d *state.Draft, p *state.Peer, as model.Status, even
 	from := p.Status
 	p.Status = as
 	p.Since = d.Now.UTC()
+	p.LastSeen = model.Earlier(p.LastSeen, p.Since) // the clock may have been set back
 	p.Transient = p.Transient && departsInOrder(p)
 	emitStatus(d, event, p, from)
 	if as != model.StatusDraining {
@@ -219,6 +220,7 @@ func (r Rules) makeHealthy(d *state.Draft, p *state.Peer, event model.EventType)
 	p.Serves = servedSubscriptions(p)
 	p.Status = model.StatusHealthy
 	p.Since = d.Now.UTC()
+	p.SilentSince = time.Time{}
 	p.WorkFinished = false
 	p.Overdue = false
 	p.HandsOver = false

@@ -149,6 +149,9 @@ func (r Rules) ExpirePeer(d *state.Draft, name string, since time.Time) {
 	case old.Status == model.StatusHealthy:
 		p := *old
 		p.LastSeen = model.Later(p.LastSeen, since.UTC())
+		if began := d.Terms.BeganAt(); since.IsZero() && began.After(p.LastSeen) {
+			p.SilentSince = began
+		}
 		r.markDeparted(d, &p, model.StatusStale, model.EventPeerStale)
 	case old.Status == model.StatusDraining && old.Placed():
 		p := *old

@@ -48,7 +48,7 @@ func awaitReplaced(d *state.Draft, p *state.Peer, incarnation string) {
 // ReplacedDeadline returns when a replaced process counts as crashed. After an outage of the service, that is no
 // earlier than QuietUntil, because the process could not deliver heartbeats.
 func ReplacedDeadline(d *state.Draft, r *state.ReplacedProcess) time.Time {
-	return model.Later(r.Deadline, d.QuietUntil)
+	return model.Later(r.Deadline, model.Later(d.QuietUntil, d.UnheardUntil))
 }
 
 // RecordReplacedDisconnect records that the connection of a replaced process has broken. It counts as crashed unless it

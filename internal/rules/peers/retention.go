@@ -22,6 +22,7 @@ func (r Rules) ForgetDeparted(d *state.Draft) {
 		Remove(d, p.Name(), "retention")
 	}
 	for p := range state.Consume(d, func() *state.Peer { return r.peerToEvictForMemory(d) }) {
+		keepAlarmOf(d, p)
 		evictPeer(d, p)
 	}
 }
@@ -56,7 +57,7 @@ func (r Rules) peerToEvictForMemory(d *state.Draft) *state.Peer {
 		spares = append(spares, d.Peers.OldestRemovable(largest))
 	}
 	for _, p := range spares {
-		if p != nil && d.Now.Sub(p.Since) > minRetention {
+		if unlessEvictedHeir(p) != nil && d.Now.Sub(p.Since) > minRetention {
 			return p
 		}
 	}
@@ -79,7 +80,7 @@ func oldestCrashed(d *state.Draft, group string, fits func(*state.Peer) bool) *s
 	crashed := func(p *state.Peer) bool { return p.Gone() && !p.Leaving() && p.HasOrphans() }
 	left := 100
 	for _, p := range d.Peers.MostUrgent(group, crashed).From("") {
-		if fits(p) {
+		if unlessEvictedHeir(p) != nil && fits(p) {
 			return p
 		}
 		left--
@@ -105,7 +106,7 @@ func (r Rules) admit(d *state.Draft, group string) error {
 		spare = d.Peers.OldestRemovable(group)
 	} else if limit.Full(&d.State) {
 		largest, _ := d.Usage.Largest(model.ResourceEndedPeers)
-		spare = d.Peers.OldestRemovable(largest)
+		spare = unlessEvictedHeir(d.Peers.OldestRemovable(largest))
 	}
 	refusal := limit.Admit(&d.State, r.Quotas, group, 1)
 	if groupFull && !hasQuota {
@@ -115,6 +116,9 @@ func (r Rules) admit(d *state.Draft, group string) error {
 		return evictPlacedWorker(d, group, refusal)
 	}
 	if spare != nil {
+		if spare.Group != group { // in its own group, the new worker ends the alarm about the last one
+			keepAlarmOf(d, spare)
+		}
 		evictPeer(d, spare)
 	}
 	return nil

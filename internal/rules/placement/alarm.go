@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/rules/peers"
 	"github.com/coordsvc/coordsvc/internal/rules/takeover"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
@@ -35,7 +36,10 @@ func (o *placementUpdate) updateAlarm(events *eventBatch) {
 	case served || o.Retired:
 		o.endAlarm(events, "served")
 	case !o.Unserved:
-		o.DownSince = cmp.Or(o.DownSince, o.d.Now.UTC())
+		o.DownSince = cmp.Or(o.DownSince, o.outageBegan())
+		if HasOrphanAlarm(&o.d.State, o.Placement) {
+			return
+		}
 		due := model.Later(o.alarmAt(starting), o.d.QuietUntil)
 		// A running retry may mean that the outage is over. If it is not, the retry's failure raises the alarm.
 		runsAgain := o.Phase == model.PhaseServing || finishes
@@ -43,6 +47,34 @@ func (o *placementUpdate) updateAlarm(events *eventBatch) {
 			o.Unserved = true
 			events.add(o.key(), model.EventSubscriptionUnserved, Obstacle(&o.d.State, o.Placement))
 		}
+	}
+}
+
+// outageBegan returns now, or when the work stopped if it is being declared while it is an orphan.
+func (o *placementUpdate) outageBegan() time.Time {
+	p := peers.PeerWithOrphan(o.d, o.key())
+	if p.IsWatched() && o.d.Placements.Get(o.Name()) == nil {
+		return p.RefTo(p.Episode.Find(o.Subscription)).StoppedAt()
+	}
+	return o.d.Now.UTC()
+}
+
+// HasOrphanAlarm reports whether subscription.orphaned is open for a subscription that was declared after that alarm
+// began. It then stands for subscription.unserved.
+func HasOrphanAlarm(s *state.State, x *state.Placement) bool {
+	p := s.Peers.OrphanOwner(x.Group, x.Subscription)
+	return p.IsWatched() && p.Episode.Find(x.Subscription).State != model.OrphanResolved &&
+		!s.Crashes.Of(x.Group, x.Subscription).IsLoop() &&
+		s.PeerAlarms.Of(x.Group, p.ID, model.EventSubscriptionOrphaned).Covers(x.Subscription)
+}
+
+// ShiftTimes moves the times from which a subscription's alarm counts, after a step of the service's clock.
+func ShiftTimes(d *state.Draft, name string, by time.Duration) {
+	if old := d.Placements.Get(name); old != nil {
+		x := *old
+		model.Shift(by, &x.DownSince, &x.Since, &x.StartEndedAt, &x.NotBefore, &x.StoppedBy)
+		d.PutPlacement(name, &x)
+		d.EnqueuePlacement(name)
 	}
 }
 

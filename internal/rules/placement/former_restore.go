@@ -21,7 +21,7 @@ import (
 //	it is from another store, and evidently behind  only the values tell its token from one that a restore has lost
 
 // KeepReplaced compares the records of a backup with those of the store that it replaces. It returns the writes that
-// keep the replaced checkpoints and former values.
+// archive the checkpoints and former values which the restore overwrites.
 func KeepReplaced(backup, replaced map[string][]byte, now time.Time) map[string][]byte {
 	old := state.ReadCheckpoints(replaced)
 	d := &state.Draft{State: state.ReadCheckpoints(backup)}

@@ -107,7 +107,7 @@ func LookUp(t *Rows, group, part string) any {
 // Tree returns the records by name, only for reading.
 func Tree(t *Rows) *tree.Records { return &t.rows }
 
-// Prefix returns the beginning of all names that have the given first parts.
+// Prefix joins the first parts of a name into a key prefix for range scans.
 //
 //go:noinline
 func Prefix(parts []string) string { return joinWithPrefix("", parts) }

@@ -139,8 +139,8 @@ func WithUnknown(t *Rows, name string, r any) any {
 	return whole
 }
 
-// pruneUnknown forgets the unknown fields of the objects that a new version of a record no longer has. r is nil for a
-// deletion.
+// pruneUnknown drops a newer release's preserved JSON fields once their parent object is gone from the record. r is
+// nil for a deletion.
 func pruneUnknown(t *Rows, e *Entry, name string, r any) {
 	old := unknownOf(t, name)
 	if old == nil {

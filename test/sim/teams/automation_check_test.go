@@ -1,8 +1,10 @@
 package teams
 
 import (
+	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
@@ -72,17 +74,17 @@ func (run *replacementRun) has(name string) bool { return slices.Contains(run.na
 
 // checkCalls demands that the calls about each subscription arrive in order, and that only rejected ones are missing.
 func (d *day) checkCalls(accepted, rejected []model.Event) {
-	newest, detected := map[string]time.Time{}, map[string]bool{}
+	newest, detected := map[string]string{}, map[string]bool{}
 	for i := range rejected {
 		maps.Copy(detected, setOf(rejected[i].Data.OrphanIDs))
 	}
 	for i := range accepted {
 		e := &accepted[i]
 		for j, name := range e.Data.Subscriptions {
-			if e.Timestamp.Before(newest[name]) {
+			if position(e) < newest[name] {
 				d.t.Errorf("%s of %s from %s arrives after a later event", e.Type, name, d.clock(e.Timestamp))
 			}
-			newest[name] = e.Timestamp
+			newest[name] = position(e)
 			id := e.Data.OrphanIDs[j]
 			detected[id] = detected[id] || e.Type == model.EventOrphanDetected
 			if !detected[id] {
@@ -91,6 +93,12 @@ func (d *day) checkCalls(accepted, rejected []model.Event) {
 			}
 		}
 	}
+}
+
+// position sorts events by their ids, because the service's clock may step.
+func position(e *model.Event) string {
+	parts := strings.Split(e.ID, "_")
+	return fmt.Sprintf("%20s%6s", parts[1], parts[2])
 }
 
 // wasWell reports whether coordsvc and the chat were well throughout a period.

@@ -30,7 +30,7 @@ type automationHabits struct {
 // drawAutomation gives some teams an automation. Work that is named after its pod would never be handed back, and
 // coordsvc cannot tell a restart from a drain if neither the id nor an incarnation changes.
 func drawAutomation(d dice, t *team) {
-	if !d.chance(60) || t.Naming == namesOfPods || !t.NewIDs && !t.Incarnation {
+	if !d.chance(60) || t.hasLongTimeout() || t.Naming == namesOfPods || !t.NewIDs && !t.Incarnation {
 		return
 	}
 	t.Automation = automationHabits{

@@ -1,7 +1,9 @@
 package teams
 
 import (
+	"regexp"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
@@ -18,6 +20,14 @@ const (
 	catchUp = time.Minute
 )
 
+// whileUnwell allows for the one timeout by which interruptions may delay a page, if that is long.
+func (d *day) whileUnwell() time.Duration {
+	if d.hasLongTimeout() {
+		return whileUnwell + d.Timeout*11/10 // the replicas are down for a part of that time
+	}
+	return whileUnwell
+}
+
 // check compares what ran with what the receivers got.
 func (d *day) check() {
 	for _, o := range d.outages() {
@@ -26,6 +36,7 @@ func (d *day) check() {
 			d.checkNoFalseEnd(&o)
 		}
 	}
+	d.checkStatements()
 	d.checkVerdicts()
 	for _, loop := range d.crashLoops {
 		d.checkCrashLoop(loop)
@@ -59,7 +70,7 @@ func (d *day) checkNeverSilent(o *outage) {
 
 // checkSomeSign is for an outage during which coordsvc or its receivers were not well.
 func (d *day) checkSomeSign(o *outage) {
-	limit := o.due.Add(whileUnwell)
+	limit := o.due.Add(d.whileUnwell())
 	if o.to.Before(limit.Add(monitorGrace)) {
 		return
 	}
@@ -81,6 +92,31 @@ func (d *day) checkNoFalseEnd(o *outage) {
 		if ends && (period{o.due, o.to.Add(-onTime)}).contains(m.at) {
 			d.t.Errorf("false end: %s is down from %s to %s, but at %s the chat says %q",
 				o.what, d.clock(o.from), d.clock(o.to), d.clock(m.at), m.Text)
+		}
+	}
+}
+
+var silentFor = regexp.MustCompile(`Cause: (\S+) [^.]*stopped sending heartbeats (?:at least )?(\d+) (s|min) ago`)
+
+// checkStatements demands that no message blames the wrong cause, or calls a worker silent for too long.
+func (d *day) checkStatements() {
+	for _, m := range d.receivers.all() {
+		if m.alarm() == string(model.EventDetectionSuspended) && m.fires() && !strings.Contains(m.Text, "no space left") &&
+			slices.ContainsFunc(d.episodes, func(e episode) bool { return e.surrounding.name == fullDisk && e.contains(m.at) }) {
+			d.t.Errorf("at %s, the chat gets a wrong cause: %q", d.clock(m.at), m.Text)
+		}
+		said := silentFor.FindStringSubmatch(m.Text)
+		if said == nil {
+			continue
+		}
+		age, _ := time.ParseDuration(said[2] + said[3][:1])
+		heardLater := func(w *worker) bool {
+			w.mu.Lock()
+			defer w.mu.Unlock()
+			return w.id == said[1] && w.heardAt.Before(m.at) && w.heardAt.After(m.at.Add(onTime-age))
+		}
+		if d.NewIDs && slices.ContainsFunc(d.workers, heardLater) {
+			d.t.Errorf("at %s, the chat gets a wrong time: %q", d.clock(m.at), m.Text)
 		}
 	}
 }

@@ -56,7 +56,7 @@ func playDay(t *testing.T, seed uint64) {
 	d := newDay(t, seed)
 	d.begin()
 	for range episodesPerDay {
-		d.play(d.withMoreLosses(oneOf(d.dice, actions()...)), oneOf(d.dice, surroundings()...))
+		d.play(d.withMoreLosses(oneOf(d.dice, d.possibleActions()...)), oneOf(d.dice, surroundings()...))
 	}
 	d.checkAutomation()
 	d.replacements = d.asWorkers(d.replacementRuns())
@@ -123,6 +123,7 @@ func newDay(t *testing.T, seed uint64) *day {
 	d.automation = &automation{
 		dice: dice{rand.New(rand.NewPCG(seed, 1))}, statusOf: map[string]int{}, orphaned: map[string]bool{},
 	}
+	drawRareHabits(dice{rand.New(rand.NewPCG(seed, 2))}, &d.team)
 	drawAutomation(d.automation.dice, &d.team)
 	return d
 }
@@ -152,7 +153,8 @@ func (d *day) begin() {
 	time.Sleep(time.Minute)
 }
 
-func (d *day) setUp() {
+// declaring returns the request that applies the team's workload, with or without its subscriptions.
+func (d *day) declaring(subscriptions bool) func(context.Context, *replica) error {
 	w := model.DefaultWorkload(group)
 	w.AlertAfter = d.AlertAfter
 	w.DismissAfter = d.DismissAfter
@@ -160,14 +162,26 @@ func (d *day) setUp() {
 		w.Overrides = model.Overrides{Shared: &d.Shared, HeartbeatTimeout: &d.Timeout}
 	}
 	for slot := range d.Size {
-		if d.Declared {
+		if subscriptions {
 			w.Subscriptions = append(w.Subscriptions, d.namesOf(slot, "")...)
 		}
 	}
-	d.operate(func(ctx context.Context, r *replica) error {
+	return func(ctx context.Context, r *replica) error {
 		_, err := r.Declare(ctx, w, coordinator.DeclareOptions{})
 		return err
-	})
+	}
+}
+
+func (d *day) setUp() {
+	d.operate(d.declaring(d.Declared))
+	if d.NarrowPager {
+		d.operate(func(ctx context.Context, r *replica) error {
+			_, err := r.hooks.Create(ctx, webhook.Registration{
+				URL: pagerURL, Format: "slack", EventTypes: []string{string(model.EventSubscriptionUnserved)},
+			})
+			return err
+		})
+	}
 	d.operate(func(ctx context.Context, r *replica) error {
 		chat, err := r.hooks.Create(ctx, webhook.Registration{URL: chatURL, Template: chatTemplate})
 		d.chatID = chat.ID
@@ -220,7 +234,7 @@ func (d *day) play(a action, s surrounding) {
 	case s.well:
 		time.Sleep(d.longestDelay() + 2*onTime + d.dice.seconds(0, 60))
 	default:
-		time.Sleep(d.longestDelay() + whileUnwell + monitorGrace)
+		time.Sleep(d.longestDelay() + d.whileUnwell() + monitorGrace)
 	}
 	endDisturbance()
 	disturbance.Wait()
@@ -232,6 +246,9 @@ func (d *day) play(a action, s surrounding) {
 		d.endScaledDown()
 	}
 	time.Sleep(d.longestDelay() + 2*onTime)
+	if a.declares {
+		d.operate(d.declaring(d.Declared))
+	}
 	e.to = time.Now()
 	e.version = d.versionName()
 	d.episodes = append(d.episodes, e)

@@ -34,7 +34,7 @@ func excuses() []excuse {
 		},
 		{
 			when:   "The workload has `dismiss_after`.",
-			result: "Undeclared work is missed only if the group's last workers crash.",
+			result: "Undeclared work raises a lasting alarm only if the group's last workers crash.",
 			remedy: "Declare the subscriptions that must always run.",
 			hides: func(d *day, o *outage) bool {
 				return d.DismissAfter > 0 && !d.Declared && (!o.ofGroup || !allCrashed(o.left))

@@ -14,6 +14,7 @@ import (
 
 const (
 	chatURL      = "http://127.0.0.1/chat"
+	pagerURL     = "http://127.0.0.1/pager"
 	monitorURL   = "http://127.0.0.1/ping"
 	chatTemplate = `{"type": "{{type}}", "status": "{{status}}", "text": "{{text}}"}`
 	// hangs stands for the status of a chat that never responds.
@@ -79,6 +80,9 @@ func (r *receivers) take(req *http.Request) (status int, err error) {
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	if req.URL.String() == pagerURL {
+		return 0, nil
+	}
 	if req.URL.String() == monitorURL {
 		r.pings = append(r.pings, time.Now())
 		r.log("ping")

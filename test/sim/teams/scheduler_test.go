@@ -16,7 +16,9 @@ type action struct {
 	shrinks, overlaps, emptiesGroup bool
 	// loops is true for a crash loop, and losesWorkers if workers are killed for good.
 	loops, losesWorkers bool
-	play                func(*day)
+	// declares is true if a person declares the work meanwhile. quick actions need frequent heartbeats to be seen.
+	declares, quick bool
+	play            func(*day)
 }
 
 func actions() []action {
@@ -27,15 +29,20 @@ func actions() []action {
 		{name: "a deploy that kills", clean: true, play: (*day).killAndReplace},
 		{name: "the same version again", clean: true, play: (*day).redeploy},
 		{name: "a canary", clean: true, play: (*day).promoteCanary},
-		{name: "a blue/green deploy", clean: true, play: (*day).switchToGreen},
-		{name: "a version that keeps crashing", loops: true, play: (*day).deployBadVersion},
-		{name: "an autoscaler", clean: true, shrinks: true, play: (*day).autoscale},
+		{name: "a blue/green deploy", clean: true, quick: true, play: (*day).switchToGreen},
+		{name: "a version that keeps crashing", loops: true, quick: true, play: (*day).deployBadVersion},
+		{name: "an autoscaler", clean: true, quick: true, shrinks: true, play: (*day).autoscale},
 		{name: "scaling to zero", clean: true, shrinks: true, emptiesGroup: true, play: (*day).scaleToZero},
 		{name: "a deploy that fails after quieting", play: (*day).quietAndFail},
 		{name: "a deploy that stops halfway", play: (*day).stopHalfway},
 		{name: "a lost node", losesWorkers: true, play: (*day).loseNode},
-		{name: "crashes and restarts", play: (*day).crashRepeatedly},
+		{name: "a lost node whose work is declared meanwhile", declares: true, play: (*day).loseNodeAndDeclare},
+		{name: "crashes and restarts", quick: true, play: (*day).crashRepeatedly},
 	}
+}
+
+func (d *day) possibleActions() []action {
+	return slices.DeleteFunc(actions(), func(a action) bool { return a.quick && d.hasLongTimeout() })
 }
 
 // never is a time after the end of every day.
@@ -142,6 +149,15 @@ func (d *day) stopHalfway() {
 }
 
 func (d *day) loseNode() { together(d.victims(), (*worker).kill) }
+
+func (d *day) loseNodeAndDeclare() {
+	d.loseNode()
+	time.Sleep(d.dice.seconds(0, 40) + d.Timeout + d.AlertAfter/2)
+	if d.Naming != namesOfPods {
+		d.logf("a person declares the work")
+		_ = d.service.request(d.t.Context(), false, d.declaring(true)) // coordsvc may be unwell
+	}
+}
 
 // crashRepeatedly restarts crashing workers a few times, until the scheduler gives up.
 func (d *day) crashRepeatedly() {

@@ -21,6 +21,7 @@ type service struct {
 	config    model.Config
 	receivers http.RoundTripper
 	running   sync.WaitGroup
+	clock     clock
 
 	mu        sync.Mutex
 	replicas  [3]*replica
@@ -50,9 +51,9 @@ func (s *service) start(ctx context.Context, i int) {
 		Epoch:   func(ctx context.Context, session string) (uint64, error) { return r.Begin(ctx, session) },
 		Elapsed: func() time.Duration { return time.Since(began) },
 	})
-	sending := webhook.Options{Elector: seat, Transport: s.receivers}
+	sending := webhook.Options{Elector: seat, Transport: s.receivers, Now: s.clock.now}
 	r.Coordinator = coordinator.New(coordinator.Options{
-		Store: r.connection, Elector: seat, Limits: model.DefaultLimits(),
+		Store: r.connection, Elector: seat, Limits: model.DefaultLimits(), Now: s.clock.now,
 		Rules: rules.Rules{Config: s.config, Sending: sending.NotifySettings()},
 	})
 	r.hooks = webhook.New(r, sending)

@@ -7,6 +7,7 @@ import (
 	"maps"
 	"sync"
 	"sync/atomic"
+	"syscall"
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/elector"
@@ -27,6 +28,8 @@ type store struct {
 
 	// delay is the duration of a round trip.
 	delay atomic.Int64
+	// full makes every write of records fail.
+	full atomic.Bool
 
 	mu        sync.Mutex
 	records   map[string][]byte
@@ -91,6 +94,9 @@ func (c *connection) Load(ctx context.Context, session string) (records map[stri
 }
 
 func (c *connection) Append(ctx context.Context, session string, e ledger.Entry) error {
+	if c.full.Load() {
+		return fmt.Errorf("%w: %w", ledger.ErrUnavailable, syscall.ENOSPC)
+	}
 	return c.asHolder(ctx, session, ledger.ErrDeposed, func() {
 		c.newest = e.Number
 		maps.Copy(c.records, e.Writes)

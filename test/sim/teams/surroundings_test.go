@@ -23,6 +23,8 @@ type surrounding struct {
 	play  func(*day, context.Context, dice)
 }
 
+const fullDisk = "a full disk"
+
 func surroundings() []surrounding {
 	calm := surrounding{name: "calm", routine: true, well: true, play: func(*day, context.Context, dice) {}}
 	return []surrounding{
@@ -35,6 +37,9 @@ func surroundings() []surrounding {
 		{name: "a slow store", lasts: true, play: (*day).slowStore},
 		{name: "a limit of open files", lasts: true, play: (*day).refuseCallers},
 		{name: "an outage of the bus", lasts: true, play: (*day).breakBus},
+		{name: "restarts at any spacing", lasts: true, play: (*day).keepRestarting},
+		{name: fullDisk, lasts: true, play: (*day).fillDisk},
+		{name: "a step of the clock", routine: true, well: true, play: (*day).stepClock},
 		{name: "a failing chat", lasts: true, play: (*day).breakChat},
 	}
 }
@@ -53,7 +58,10 @@ func (d *day) failOver(_ context.Context, dice dice) {
 }
 
 func (d *day) restartAll(_ context.Context, dice dice) {
-	kill, after := dice.chance(50), dice.seconds(1, 100)
+	d.restartReplicas(dice.chance(50), dice.seconds(1, 100))
+}
+
+func (d *day) restartReplicas(kill bool, after time.Duration) {
 	var all sync.WaitGroup
 	for i := range d.service.replicas {
 		all.Go(func() { d.restartReplica(i, kill, after) })
@@ -73,6 +81,23 @@ func (d *day) keepFailingOver(ctx context.Context, dice dice) {
 	for every := dice.seconds(1, 25); ctx.Err() == nil; elector.Sleep(ctx, every) {
 		d.failOver(ctx, dice)
 	}
+}
+
+// spacing returns a time between interruptions, up to a little more than the heartbeat timeout.
+func (d *day) spacing(dice dice) time.Duration {
+	return oneOf(dice, dice.seconds(1, 20), dice.seconds(1, 20+int(d.Timeout.Seconds())))
+}
+
+func (d *day) keepRestarting(ctx context.Context, dice dice) {
+	for every := d.spacing(dice); ctx.Err() == nil; elector.Sleep(ctx, every) {
+		d.restartReplicas(dice.chance(30), time.Second)
+	}
+}
+
+func (d *day) fillDisk(ctx context.Context, _ dice) {
+	d.service.store.full.Store(true)
+	<-ctx.Done()
+	d.service.store.full.Store(false)
 }
 
 // slowDown delays the store until ctx ends.
@@ -108,7 +133,7 @@ func (d *day) busyNeighbour(ctx context.Context, _ dice) {
 }
 
 func (d *day) refuseCallers(ctx context.Context, dice dice) {
-	for every := dice.seconds(1, 20); ctx.Err() == nil; elector.Sleep(ctx, every) {
+	for every := d.spacing(dice); ctx.Err() == nil; elector.Sleep(ctx, every) {
 		if r, _ := d.service.leader(false); r != nil {
 			r.CallerRefused()
 		}

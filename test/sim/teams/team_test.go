@@ -3,6 +3,8 @@ package teams
 import (
 	"math/rand/v2"
 	"time"
+
+	"github.com/coordsvc/coordsvc/internal/model"
 )
 
 // naming is how workers name their subscriptions.
@@ -49,6 +51,8 @@ type team struct {
 	Timeout, AlertAfter, DismissAfter time.Duration
 
 	Automation automationHabits
+	// NarrowPager adds a pager beside the chat, which takes only one kind of alarm.
+	NarrowPager bool
 }
 
 // dice draws the choices of one seed.
@@ -88,6 +92,24 @@ func drawTeam(d dice) team {
 	}
 	return t
 }
+
+// drawRareHabits gives a few teams a timeout beyond the usual ones, and some a second receiver of alarms.
+func drawRareHabits(d dice, t *team) {
+	t.NarrowPager = d.chance(30)
+	switch n := d.IntN(100); {
+	case n < 8:
+		t.Timeout = 5 * time.Second
+	case n < 22:
+		t.Timeout = d.seconds(31, 300)
+	case n < 24:
+		t.Timeout = time.Hour
+	}
+	if t.hasLongTimeout() {
+		t.Boot = 0 // such a worker would report its work only minutes later
+	}
+}
+
+func (t *team) hasLongTimeout() bool { return t.Timeout > model.LongTimeout }
 
 // longestDelay is the most that the documented delays of a page add up to.
 func (t *team) longestDelay() time.Duration { return t.DrainTimeout + t.Timeout + t.AlertAfter }

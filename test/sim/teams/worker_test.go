@@ -128,8 +128,11 @@ func (w *worker) beat(ctx context.Context) time.Duration {
 	if len(hb.Subscriptions) > 0 && err == nil {
 		w.reportedAt = cmp.Or(w.reportedAt, time.Now())
 	}
-	if w.Automation.UnderAgent && reply.AwaitsReplacement {
+	if w.Automation.UnderAgent && reply.AwaitsReplacement || w.hasLongTimeout() && reply.NextHeartbeat > 0 {
 		return reply.NextHeartbeat
+	}
+	if err != nil && w.hasLongTimeout() { // as the manual's workers do
+		return 5 * time.Second
 	}
 	return w.Timeout / 3
 }

@@ -1,0 +1,37 @@
+package teams
+
+import (
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+)
+
+func TestRestartsDelayThePageOfALongTimeoutByAtMostOneTimeout(t *testing.T) {
+	t.Parallel()
+	for timeout, every := range map[time.Duration]time.Duration{
+		50 * time.Second: 35 * time.Second, 10 * time.Minute: 4 * time.Minute,
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			d := newDay(t, 1)
+			d.team = team{
+				Incarnation: true, Naming: fixedNames, Size: 2, SetsUpItself: true, Timeout: timeout,
+				AlertAfter: 30 * time.Second,
+			}
+			d.begin()
+			time.Sleep(timeout)
+			d.slots[0].kill()
+			for due := time.Now().Add(2*timeout + d.AlertAfter + onTime); time.Now().Before(due); {
+				time.Sleep(min(every, time.Until(due)))
+				if time.Now().Before(due) {
+					d.restartReplicas(false, time.Second)
+				}
+			}
+			pages := d.receivers.all()
+			require.Len(t, pages, 1, d.story())
+			assert.Regexp(t, "degraded: 2 subscriptions(?s:.*)pod-0 stopped sending heartbeats at least", pages[0].Text)
+		})
+	}
+}
