@@ -25,7 +25,7 @@ func readSettings(request apigen.WorkloadRequest, w *model.Workload, wrong *wire
 			value = int(number)
 		}
 		// For a switch that the service's configuration has too, false is the same as no value.
-		if value == nil || value == false && s.Service != nil {
+		if on, isSwitch := value.(bool); value == nil || isSwitch && !on && s.Service != nil {
 			continue
 		}
 		if problem := s.Set(w, value); problem != "" {

@@ -175,10 +175,8 @@ func TestRun_MetricsShowWhatTheServiceDoes(t *testing.T) {
 
 func TestRun_GroupsHaveTheirOwnTimeout(t *testing.T) {
 	o := options(t)
-	o.Groups = map[string]app.GroupOptions{
-		"fast":   {Overrides: model.Overrides{HeartbeatTimeout: new(time.Second)}},
-		"shared": {Overrides: model.Overrides{Shared: new(true)}},
-	}
+	quick, queue := model.Overrides{HeartbeatTimeout: new(time.Second)}, model.Overrides{Shared: new(true)}
+	o.Groups = map[string]app.GroupOptions{"fast": {Overrides: quick}, "shared": {Overrides: queue}}
 	s := start(t, o)
 	_, fast := s.call(http.MethodPost, "/v1/heartbeats", map[string]any{"instance_id": "w1", "group": "fast"})
 	_, shared := s.call(http.MethodPost, "/v1/heartbeats", map[string]any{"instance_id": "w1", "group": "shared"})

@@ -68,6 +68,7 @@ func (c *Coordinator) Run(ctx context.Context) error {
 		var again <-chan time.Time
 		if leader := c.opts.Elector.CurrentLeader(); leader != "" && leader != c.opts.Elector.Identity() {
 			leaderless = time.Time{}
+			c.monitor.RecordStoreFault("")
 		} else if leaderless.IsZero() {
 			leaderless = c.opts.Now()
 		}
@@ -79,12 +80,13 @@ func (c *Coordinator) Run(ctx context.Context) error {
 			}
 			if ctx.Err() == nil {
 				c.opts.Logger.Warn("the term ended", "error", err)
+				c.noteStoreFault()
 			}
 			again = time.After(beginAgain)
 		} else if !leaderless.IsZero() {
+			c.noteStoreFault()
 			again = time.After(time.Second)
 		}
-		c.noteStoreFault()
 		select {
 		case <-ctx.Done():
 			return ctx.Err()
@@ -189,8 +191,14 @@ func (c *Coordinator) Tick() {
 
 // noteStoreFault tells the monitor if the store is unavailable.
 func (c *Coordinator) noteStoreFault() {
-	if store := c.Health()[0]; !store.Ready && !c.Loading() {
-		c.monitor.RecordStoreFault(store.Reason)
+	if outage := c.ledger.StoreOutage(); outage != nil {
+		c.monitor.RecordStoreFault(outage.Reason.Error())
+		return
+	}
+	for _, part := range c.opts.Parts() { // without a leader nothing writes, but an elector on the same engine notices
+		if part.Kind == c.opts.StoreKind && !part.Ready {
+			c.monitor.RecordStoreFault(part.Reason)
+		}
 	}
 }
 

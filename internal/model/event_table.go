@@ -49,7 +49,10 @@ type AlarmSpec struct {
 type Banner struct{ Title, Text, Link, Path string }
 
 // The nouns of alarms.
-const NounSubscription, NounWorker = "subscription", "worker"
+const (
+	NounSubscription = "subscription"
+	NounWorker       = "worker"
+)
 
 // Tone says how good or bad an event is.
 type Tone int

@@ -106,7 +106,9 @@ func serviceEvents() []EventSpec {
 					"alarm.",
 				Resolved:   "coordsvc notices crashes again",
 				FailsCheck: "crashes may go unnoticed", StopsPings: true, TeamsSee: true,
-				Banner: Banner{Title: "Crash detection is suspended", Text: "Workers that are shown as healthy may be down."},
+				Banner: Banner{
+					Title: "Crash detection is suspended", Text: "Workers that are shown as healthy may be down.",
+				},
 			},
 		},
 		{
@@ -132,8 +134,8 @@ func serviceEvents() []EventSpec {
 		{
 			Type: EventWebhookBrokenEnded, Tone: ToneGood, Sentence: "A webhook is no longer broken.",
 			Meaning: "The webhook has accepted a call, or a person has enabled, disabled or removed it.",
-			Action: "Close the alert.",
-			Keys:   "epoch webhook_id",
+			Action:  "Close the alert.",
+			Keys:    "epoch webhook_id",
 		},
 		{
 			Type: EventWebhookDisabled, Tone: ToneAttention, Sentence: "The webhook {url} was disabled.",

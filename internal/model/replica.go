@@ -77,7 +77,8 @@ func (f Fill) IsRoomy() bool {
 // Warning has the size and the remedy, or is "" while there is room.
 func (f Fill) Warning() string {
 	if f.Free < f.NeedsFree {
-		return fmt.Sprintf("Its disk has %d MiB free, and should have %d MiB. %s", f.Free>>20, f.NeedsFree>>20, f.Remedy)
+		return fmt.Sprintf("Its disk has %d MiB free, and should have %d MiB. %s",
+			f.Free>>20, f.NeedsFree>>20, f.Remedy)
 	}
 	if f.Percent() < FillingPercent {
 		return ""

@@ -26,7 +26,8 @@ func (m *Monitor) DetectionOf(s *state.State, p *state.Peer, connected bool) Det
 		return byTimeout("Its workload has when_cut_off: stop, so a successor waits for the heartbeat timeout.")
 	case p.HasDirectLifeline() && m.TrustsLifelines(s, p.Group):
 		return Detection{
-			min(m.rules.Settings(s, p.Group).LifelineTimeout, timeout), "lifeline", "It has a direct connection to a replica.",
+			min(m.rules.Settings(s, p.Group).LifelineTimeout, timeout), "lifeline",
+			"It has a direct connection to a replica.",
 		}
 	case !connected:
 		return byTimeout("It keeps no connection open, so only missing heartbeats show a crash.")

@@ -101,7 +101,8 @@ func (m *Monitor) restartStallTimeouts(
 	for _, sub := range m.Lags.Record(now, peer, work) {
 		name := state.Name(peer.Group, peer.InstanceID, sub)
 		m.stalls.Remove(name)
-		if after := m.rules.Settings(v, peer.Group).StuckAfter; after > 0 && peers.StandsStill(work[sub], work[sub].Position) {
+		after := m.rules.Settings(v, peer.Group).StuckAfter
+		if after > 0 && peers.StandsStill(work[sub], work[sub].Position) {
 			m.stalls.Start(name, after)
 		}
 	}

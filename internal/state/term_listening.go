@@ -12,7 +12,7 @@ import (
 // Listening is the total time for which leaders have listened for workers with long timeouts.
 type Listening struct {
 	Total time.Duration `json:"total_ns"`
-	// At is when Total was recorded. Its leader records it again within RenewIn, so it may have listened that much more.
+	// At is when Total was recorded. It is renewed within RenewIn, so its leader may have listened that much more.
 	At      time.Time     `json:"at"`
 	RenewIn time.Duration `json:"renew_in_ns"`
 }

@@ -57,11 +57,7 @@ func duration(name, usage string, field func(*app.Options) *time.Duration) *sett
 	return typed(name, "<duration>", usage, field, spelling.Duration, app.ShortDuration)
 }
 
-// durationOrOff is a duration that can be switched off: then it is 0.
-func durationOrOff(name, usage string, field func(*app.Options) *time.Duration) *setting {
-	return typed(name, "<duration>|off", usage, field, parseDurationOrOff, durationOrOffText)
-}
-
+// parseDurationOrOff reads a duration that can be switched off: then it is 0.
 func parseDurationOrOff(s string) (time.Duration, error) {
 	if offWord(s) == "off" {
 		return 0, nil

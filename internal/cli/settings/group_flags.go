@@ -1,7 +1,7 @@
 package settings
 
 import (
-	"strconv"
+	"fmt"
 
 	"github.com/coordsvc/coordsvc/internal/app"
 	"github.com/coordsvc/coordsvc/internal/model"
@@ -49,7 +49,7 @@ func (o override) text(of model.Overrides) string {
 	w := model.Workload{Overrides: of}
 	switch d, is := o.DurationIn(&w); {
 	case !o.IsDuration():
-		return strconv.FormatBool(o.Value(&w) == true)
+		return fmt.Sprint(o.Value(&w))
 	case !is:
 		return ""
 	case o.CanBeOff:

@@ -14,8 +14,11 @@ func TestFillOf_WarnsBelow256MiBOrTwiceTheStore(t *testing.T) {
 		size, free   int64
 		warns, roomy bool
 	}{
-		{mib, 256*mib - 1, true, false}, {mib, 256 * mib, false, false}, {mib, 290 * mib, false, true},
-		{500 * mib, 999 * mib, true, false}, {500 * mib, 1100 * mib, false, true},
+		{mib, 256*mib - 1, true, false},
+		{mib, 256 * mib, false, false},
+		{mib, 290 * mib, false, true},
+		{500 * mib, 999 * mib, true, false},
+		{500 * mib, 1100 * mib, false, true},
 	} {
 		fill := fillOf(c.size, c.free)
 		assert.Equal(t, []bool{c.warns, c.roomy}, []bool{fill.Warning() != "", fill.IsRoomy()}, "%+v", c)

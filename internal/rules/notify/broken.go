@@ -21,8 +21,8 @@ import (
 //	cleared             a delivery succeeds or is no longer needed, and no failed message is left waiting
 //	cleared             a test succeeds, or a person enables the webhook
 //
-// A message that is given up does not clear it, because nobody has been told. A broken webhook needs every message until
-// it has accepted one, so only an accepted call ends its alarm.
+// A message that is given up does not clear it, because nobody has been told. A broken webhook needs every message
+// until it has accepted one, so only an accepted call ends its alarm.
 
 // AnnounceBrokenWebhooks raises and ends the alarm webhook.broken.
 func AnnounceBrokenWebhooks(d *state.Draft) {

@@ -22,7 +22,8 @@ func (r Rules) UpdateConflicts(d *state.Draft, group string, subs []string) {
 		switch {
 		case c == nil && len(by) > 1:
 			d.PutConflict(&state.Conflict{
-				Group: group, Subscription: sub, Since: d.Now.UTC(), AnnounceAt: d.Now.Add(r.Timeout(d, group) + 1).UTC(),
+				Group: group, Subscription: sub, Since: d.Now.UTC(),
+				AnnounceAt: d.Now.Add(r.Timeout(d, group) + 1).UTC(),
 			})
 		case c != nil && len(by) < 2:
 			d.EndConflict(name)

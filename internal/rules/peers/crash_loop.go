@@ -135,7 +135,8 @@ func (r Rules) countEnd(d *state.Draft, streak *state.CrashStreak, end *state.Pr
 	case state.Crashed:
 		ranTogether := !isLater || end.BeganAt.Before(last.EndedAt)
 		hidesLoop := end.OfReplacement && streak.IsLoop() && !last.OfReplacement
-		if !ranTogether && !hidesLoop && (end.Version == last.Version || !anyIsStable(d, workersOf(d, streak), end.Version)) {
+		if !ranTogether && !hidesLoop &&
+			(end.Version == last.Version || !anyIsStable(d, workersOf(d, streak), end.Version)) {
 			countCrash(streak, &end.Crash)
 		}
 	}

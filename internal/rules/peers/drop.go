@@ -9,8 +9,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// recordSpaceLeft is the space left in a peer's record for more orphans and dropped subscriptions. The record must stay small
-// enough for one ledger entry.
+// recordSpaceLeft is what a peer's record has left for more orphans and dropped subscriptions. The record must stay
+// small enough for one ledger entry.
 type recordSpaceLeft struct{ names, bytes int }
 
 func remainingRoom(p *state.Peer) *recordSpaceLeft {

@@ -101,8 +101,9 @@ var silentFor = regexp.MustCompile(`Cause: (\S+) [^.]*stopped sending heartbeats
 // checkStatements demands that no message blames the wrong cause, or calls a worker silent for too long.
 func (d *day) checkStatements() {
 	for _, m := range d.receivers.all() {
-		if m.alarm() == string(model.EventDetectionSuspended) && m.fires() && !strings.Contains(m.Text, "no space left") &&
-			slices.ContainsFunc(d.episodes, func(e episode) bool { return e.surrounding.name == fullDisk && e.contains(m.at) }) {
+		diskIsFull := func(e episode) bool { return e.surrounding.name == fullDisk && e.contains(m.at) }
+		if m.Type == string(model.EventDetectionSuspended) && slices.ContainsFunc(d.episodes, diskIsFull) &&
+			!strings.Contains(m.Text, "no space left") {
 			d.t.Errorf("at %s, the chat gets a wrong cause: %q", d.clock(m.at), m.Text)
 		}
 		said := silentFor.FindStringSubmatch(m.Text)
