@@ -42,12 +42,3 @@ func OptionalTime(t time.Time) *time.Time {
 	t = t.UTC()
 	return &t
 }
-
-// Shift moves times by a duration. A zero time stays zero.
-func Shift(by time.Duration, times ...*time.Time) {
-	for _, t := range times {
-		if !t.IsZero() {
-			*t = t.Add(by)
-		}
-	}
-}

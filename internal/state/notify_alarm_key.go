@@ -67,14 +67,14 @@ func (r *Unsent) alarmIndexKeys(keys *table.Keys) {
 }
 
 // alarmIndexKeys generates the index keys that find an alarm's pending message, and its delivered messages, newest
-// first.
+// first. Ledger entries order them, because the clock may have stepped back.
 func (r *Delivery) alarmIndexKeys(keys *table.Keys) {
 	switch {
 	case r.AlarmKey.IsZero():
 	case r.Pending():
 		keys.Add(r.WebhookID, DeliveryPending, r.AlarmKey.Group, string(r.AlarmKey.Alarm), "")
 	case r.Dead == "":
-		newest := descending(uint64(r.FinishedAt.UnixNano()))
+		newest := descending(r.ToldThrough) + descending(uint64(r.FinishedAt.UnixNano()))
 		keys.Add(r.WebhookID, DeliveryDelivered, r.AlarmKey.Group, string(r.AlarmKey.Alarm), newest)
 	}
 }

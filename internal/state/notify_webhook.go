@@ -147,7 +147,7 @@ type Delivery struct {
 	At             string          `json:"at,omitempty"`
 	EventID        string          `json:"event_id"`
 	EventType      model.EventType `json:"event_type"`
-	EventTimestamp time.Time       `json:"event_timestamp"`
+	EventTimestamp time.Time       `json:"event_timestamp" clock:"fixed"`
 	CreatedAt      time.Time       `json:"created_at"`
 	// Dead is the reason why the delivery was given up, or "".
 	Dead          string    `json:"dead,omitempty"`

@@ -49,7 +49,7 @@ type Peer struct {
 	// transitions is at the top of rules/peers/replaced.go.
 	Replaced []ReplacedProcess `json:"replaced,omitempty"`
 	// RestartStamp is the sender's timestamp on the first heartbeat after a restart.
-	RestartStamp time.Time `json:"began,omitzero"`
+	RestartStamp time.Time `json:"began,omitzero" clock:"fixed"`
 	// StartedAt is when the first heartbeat of the incarnation arrived.
 	StartedAt time.Time `json:"started_at,omitzero"`
 	// RunStarts records when the peer started each of its subscriptions. Read it with OpenRuns.
@@ -157,9 +157,9 @@ type Drain struct {
 	// FailedLater is true if the shutdown began in order, and only a later notification announced a failure.
 	FailedLater bool `json:"failed_later,omitempty"`
 	// InitiatedAt is when the shutdown began, by the sender's clock. A repeated notification has the same value.
-	InitiatedAt time.Time `json:"initiated_at"`
+	InitiatedAt time.Time `json:"initiated_at" clock:"fixed"`
 	// ExpectedCompletionAt is when the peer expects to have finished, by the sender's clock.
-	ExpectedCompletionAt time.Time `json:"expected_completion_at"`
+	ExpectedCompletionAt time.Time `json:"expected_completion_at" clock:"fixed"`
 	// Deadline is when the drain ends, by the service's clock. It is at most --max-drain after the notification.
 	Deadline time.Time `json:"deadline"`
 	// ReceivedAt is when the notification arrived.

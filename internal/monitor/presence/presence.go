@@ -102,7 +102,15 @@ func (p *Presence) Continue(name string, left time.Duration) {
 func (p *Presence) ShiftClock(by time.Duration) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	now := p.now()
 	for _, s := range p.peers {
+		for _, at := range []*time.Time{
+			&s.lastSeen, &s.beat.ReceivedAt, &s.beat.ProgressAt, &s.work.idleSince, &s.work.busyAt,
+		} {
+			if !at.IsZero() {
+				*at = now.Add(at.Sub(now)) // the age comes from the monotonic readings
+			}
+		}
 		for i := range s.clock.offsets {
 			s.clock.offsets[i] += by
 		}

@@ -12,7 +12,8 @@ import (
 // on its own record. So crashes count against the subscription. For placed work, package failures does the same job.
 //
 // A process may also crash before it reports work, or name its subscriptions after itself. So a crash that continues no
-// subscription's streak counts against state.AnyWork too, whose workers are all those of the group.
+// subscription's streak counts against state.AnyWork too, whose workers are all those of the group. So does every crash
+// under dismiss_after, which ends a subscription's streak if the restart takes longer than that.
 //
 //	from          to            when
 //	------------  ------------  ------------------------------------------------------------------------------
@@ -46,7 +47,8 @@ func queueExitForStreaks(d *state.Draft, old, p *state.Peer, end *state.ProcessE
 	if p.Status == model.StatusStale {
 		work = countedAtTimeout(d, p)
 	}
-	if continuesNone && old.HasWatchedVersion() {
+	mayBeDismissed := d.Workloads.Of(old.Group).DismissAfter > 0 && !old.IsReplacement()
+	if (continuesNone || mayBeDismissed) && old.HasWatchedVersion() {
 		work = append(work, state.AnyWork)
 	}
 	queueCrash(d, old, end, work)

@@ -68,16 +68,6 @@ func HasOrphanAlarm(s *state.State, x *state.Placement) bool {
 		s.PeerAlarms.Of(x.Group, p.ID, model.EventSubscriptionOrphaned).Covers(x.Subscription)
 }
 
-// ShiftTimes moves the times from which a subscription's alarm counts, after a step of the service's clock.
-func ShiftTimes(d *state.Draft, name string, by time.Duration) {
-	if old := d.Placements.Get(name); old != nil {
-		x := *old
-		model.Shift(by, &x.DownSince, &x.Since, &x.StartEndedAt, &x.NotBefore, &x.StoppedBy)
-		d.PutPlacement(name, &x)
-		d.EnqueuePlacement(name)
-	}
-}
-
 // isProgress reports whether a save, which has turned old into c, shows that work gets done. A step must succeed for
 // that, because it may save before each of its failures.
 func isProgress(s *state.State, x *state.Placement, old, c *state.Checkpoint) bool {
