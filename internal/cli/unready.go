@@ -14,18 +14,35 @@ const readinessPath = "/readyz?verbose"
 // withUnreadyParts adds the replicas' readiness problems to a failed call's error, which distinguishes an outage of the
 // store from one of the network. Without a leader the call times out, but each replica still answers its probe at once.
 func withUnreadyParts(ctx context.Context, client clientFlags, failure error) error {
+	reasons := unreadyParts(ctx, client)
+	if len(reasons) == 0 {
+		return failure
+	}
+	return fmt.Errorf("%w\na replica is running, and reports:\n  %s", failure, strings.Join(reasons, "\n  "))
+}
+
+// warnOfUnavailableStore warns that a list may be outdated. Without its store, the service still answers reads, but
+// a worker that has crashed since stays healthy.
+func (f *clientFlags) warnOfUnavailableStore(ctx context.Context) {
+	for _, reason := range unreadyParts(ctx, *f) {
+		if cause, isStore := strings.CutPrefix(reason, "store: "); isStore {
+			f.streams.warnf("this may be out of date, because coordsvc cannot store changes: %s", cause)
+		}
+	}
+}
+
+func unreadyParts(ctx context.Context, client clientFlags) (reasons []string) {
 	const probeTimeout = time.Second
 	client.timeout = min(client.timeout, probeTimeout)
 	client.retries = 0
 	probe, err := get[rest.Readiness](ctx, &client, readinessPath)
-	if err != nil || len(probe.Reasons) == 0 {
-		return failure
+	if err != nil {
+		return nil
 	}
-	var reasons strings.Builder
 	for _, reason := range probe.Reasons {
-		reasons.WriteString("\n  " + printableReason(reason))
+		reasons = append(reasons, printableReason(reason))
 	}
-	return fmt.Errorf("%w\na replica is running, and reports:%s", failure, &reasons)
+	return reasons
 }
 
 // printableReason joins a reason into one line. PostgreSQL's driver writes an indented line for each attempt to

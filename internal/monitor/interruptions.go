@@ -2,10 +2,12 @@ package monitor
 
 import (
 	"fmt"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
 
+	"github.com/coordsvc/coordsvc/internal/ledger"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/rules/notify"
 	"github.com/coordsvc/coordsvc/internal/state"
@@ -117,6 +119,7 @@ func (m *Monitor) reportInterruption(d *state.Draft) {
 	switch {
 	case !d.Now.Before(newest.WorksAt):
 	case storeFault != "" && (cause == NoLeader || cause == stalledWriter):
+		storeFault = strings.TrimPrefix(storeFault, ledger.ErrUnavailable.Error()+": ")
 		newest.Reason = "The store was unavailable: " + model.TruncateDetail(model.MaskSecrets(storeFault))
 	default:
 		newest.Reason = m.explain(cause)
