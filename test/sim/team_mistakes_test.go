@@ -25,7 +25,7 @@ var teamMistakes = []mistake{
 	{"a crash loop ends after a fixed time", "rules/peers/crash_loop_end.go", "2*streak.LongestPause+", ""},
 	{
 		"only a subscription has a crash loop", "rules/peers/crash_loop.go",
-		"if continuesNone &&", "if continuesNone && false &&",
+		"mayBeDismissed) &&", "mayBeDismissed) && false &&",
 	},
 	{
 		"an idle old worker holds up a rollout", "rules/peers/verdict.go",
