@@ -26,7 +26,7 @@ info:
     **Warnings.** If a request may not do what you meant, its response has a `Warning` header, such as `299 - "grop is
     not known; did you mean group? It was ignored."`. That holds for a worker's calls. Any other call fails if a key
     looks mistyped, or if a filter is empty. The response to a heartbeat or a shutdown notification also lists mistyped
-    keys in `warnings`.
+    keys in `warnings`. While the store is unavailable, every response to an operator's read has a warning.
 
     **Errors** are `application/problem+json` (RFC 9457). Match on `type`, whose values the schema Problem lists.
 
@@ -6026,7 +6026,7 @@ components:
         flapping_until: {type: string, format: date-time, nullable: true, description: 'When the flag ends, unless the worker turns stale and recovers again.'}
         incarnation: {type: string, nullable: true}
         first_seen: {type: string, format: date-time, nullable: true, description: 'When its first message arrived.'}
-        last_seen: {type: string, format: date-time, nullable: true, description: 'When the service received the last heartbeat; null before the first.'}
+        last_seen: {type: string, format: date-time, nullable: true, description: 'When the service received the last heartbeat. It is null before the first, and for a worker that was lost during a failover.'}
         last_heartbeat:
           description: 'The worker''s newest heartbeat, or null.'
           x-go-type: '*HeartbeatMessage'
@@ -6135,7 +6135,7 @@ components:
         opened_at: {type: string, format: date-time, description: 'When its worker left.'}
         resolved_at: {type: string, format: date-time, nullable: true, description: 'When it was resolved.'}
         deadline: {type: string, format: date-time, nullable: true, description: 'The end of the drain window.'}
-        last_seen: {type: string, format: date-time, nullable: true, description: 'When the last heartbeat arrived.'}
+        last_seen: {type: string, format: date-time, nullable: true, description: 'When the last heartbeat arrived, or null if that is not known.'}
         covered_by:
           type: array
           description: The healthy workers of the group that report the subscription.

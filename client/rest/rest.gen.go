@@ -1853,7 +1853,7 @@ type Orphan struct {
 	InstanceID string  `json:"instance_id"`
 	Intent     *Intent `json:"intent"`
 
-	// LastSeen When the last heartbeat arrived.
+	// LastSeen When the last heartbeat arrived, or null if that is not known.
 	LastSeen *time.Time `json:"last_seen"`
 
 	// OpenedAt When its worker left.
@@ -2010,7 +2010,7 @@ type Peer struct {
 	// LastHeartbeat The worker's newest heartbeat, or null.
 	LastHeartbeat *HeartbeatMessage `json:"last_heartbeat"`
 
-	// LastSeen When the service received the last heartbeat; null before the first.
+	// LastSeen When the service received the last heartbeat. It is null before the first, and for a worker that was lost during a failover.
 	LastSeen *time.Time `json:"last_seen"`
 
 	// Overdue The worker is past its drain deadline and still reports work. That is work in flight, `pending` work, or subscriptions without a count.

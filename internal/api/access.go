@@ -107,6 +107,9 @@ func (a *API) authorizeRouted(c echo.Context, operation string, request any) err
 	r := c.Request()
 	err := a.authorize(r, operation, request)
 	p := auth.From(r.Context())
+	if call := a.rules[operation]; err == nil && !call.Local && forOperators(call) {
+		a.warnOfStoreFault(c.Response().Header(), p)
+	}
 	if p.Entries == nil {
 		return err
 	}

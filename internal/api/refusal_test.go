@@ -174,9 +174,13 @@ func TestAnswerTo_WhileTheStoreIsAwayDurableWritesSayWhenToComeBack(t *testing.T
 			assert.NotContains(t, string(r.body), "secret")
 		}
 		h.want(200, "POST", "/v1/heartbeats", `{"instance_id":"a"}`)
-		h.want(200, "GET", "/v1/peers", nil)
+		for _, path := range []string{"/v1/peers", "/v1/webhooks", "/v1/events"} {
+			warning := h.want(200, "GET", path, nil).header.Get("Warning")
+			assert.Regexp(t, "may be out of date, because coordsvc cannot store changes: .*disk", warning, path)
+		}
 		h.store.goAway(nil)
 		h.want(202, "POST", "/v1/shutdowns", `{"instance_id":"a","intent":"graceful"}`)
+		assert.Empty(t, h.want(200, "GET", "/v1/peers", nil).header.Get("Warning"))
 	})
 }
 

@@ -6,6 +6,9 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/coordsvc/coordsvc/internal/auth"
+	"github.com/coordsvc/coordsvc/internal/model"
 )
 
 // maxWarnings limits the Warning headers of a response, so that they fit the buffers of proxies.
@@ -55,5 +58,18 @@ type responseHeaderKey struct{}
 func warn(ctx context.Context, text string) {
 	if response, found := ctx.Value(responseHeaderKey{}).(http.Header); found {
 		addWarning(response, text)
+	}
+}
+
+// warnOfStoreFault warns that a response may be outdated. Without its store, the service still answers reads, but a
+// worker that has crashed since stays healthy. The error names addresses, so only a token for all groups sees it.
+func (a *API) warnOfStoreFault(response http.Header, caller auth.Principal) {
+	const warning = "this may be out of date, because coordsvc cannot store changes"
+	switch reason, _ := a.service.StoreFault(); {
+	case reason == "", !caller.Scope.Valid():
+	case caller.Team().Restricted():
+		addWarning(response, warning)
+	default:
+		addWarning(response, warning+": "+model.TruncateDetail(strings.Join(strings.Fields(reason), " ")))
 	}
 }

@@ -239,12 +239,3 @@ func TestStatusNamesThePartThatKeepsTheServiceFromAnswering(t *testing.T) {
 	assert.Equal(t, exitUnreachable, code)
 	assert.Contains(t, errOut, "a replica is running, and reports:\n  store: failed: connection refused\n  bus: down")
 }
-
-func TestAListWarnsThatTheStoreIsUnavailable(t *testing.T) {
-	s := newFakeService(t, answer{status: 200, body: `{"items": []}`},
-		answer{status: 200, body: `{"ready": true, "reasons": ["store: no space left on device", "bus: down"]}`})
-	code, _, errOut := execute(t, nil, "workers", "--server", s.URL)
-	assert.Equal(t, exitOK, code)
-	assert.Contains(t, errOut, "may be out of date, because coordsvc cannot store changes: no space left on device\n")
-	assert.NotContains(t, errOut, "bus")
-}

@@ -16,6 +16,8 @@ import (
 	"time"
 
 	"github.com/cenkalti/backoff/v5"
+
+	"github.com/coordsvc/coordsvc/internal/transport/certs"
 )
 
 // maxResponse limits the size of a response. The largest one lists a workload's 10,000 names.
@@ -53,7 +55,7 @@ func (f *clientFlags) connect() (*connection, error) {
 		return nil, err
 	}
 	transport, err := f.transport()
-	c.http = &http.Client{Transport: transport}
+	c.http = &http.Client{Transport: warningPrinter{transport, f}}
 	return c, err
 }
 
@@ -155,7 +157,6 @@ func (c *connection) attempt(ctx context.Context, server string, r request, read
 	defer resp.Body.Close()
 	body := idleTimeoutReader{resp.Body, timer, cmp.Or(r.idleTimeout, share)}
 	if resp.StatusCode < http.StatusMultipleChoices {
-		c.flags.printWarnings(resp.Header)
 		return read(body)
 	}
 	text, _ := io.ReadAll(io.LimitReader(body, maxResponse)) // the status says enough
@@ -173,6 +174,21 @@ func (c *connection) attempt(ctx context.Context, server string, r request, read
 		return errors.Join(refused, backoff.RetryAfter(seconds))
 	}
 	return refused
+}
+
+// warningPrinter prints the warnings of successful responses, also for the requests of the Go package.
+type warningPrinter struct {
+	certs.Transport
+
+	flags *clientFlags
+}
+
+func (p warningPrinter) RoundTrip(r *http.Request) (*http.Response, error) {
+	response, err := p.Transport.RoundTrip(r)
+	if err == nil && response.StatusCode < http.StatusMultipleChoices {
+		p.flags.printWarnings(response.Header)
+	}
+	return response, err
 }
 
 // printWarnings prints each of the service's warnings once, although a command may repeat its request.

@@ -24,11 +24,7 @@ func (f *clientFlags) listByGroup(cmd *cobra.Command, list func(context.Context,
 	cmd.Use += groupArgument
 	cmd.Args = cobra.MaximumNArgs(1)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		err := list(cmd.Context(), f.groupsIn(cmd.Context(), slices.Concat(group, args)))
-		if err == nil || exitCode(err) == exitUnhealthy {
-			f.warnOfUnavailableStore(cmd.Context())
-		}
-		return err
+		return list(cmd.Context(), f.groupsIn(cmd.Context(), slices.Concat(group, args)))
 	}
 	cmd.Flags().StringArrayVar(&group, "group", nil, "only these groups, as in a,b; the same as the argument")
 	f.registerWithOutput(cmd)

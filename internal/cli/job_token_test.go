@@ -23,7 +23,7 @@ func TestBearer_RenewsOnlyTheJobsOwnExpiringToken(t *testing.T) {
 	sent := make(chan string, 1)
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		token := strings.TrimPrefix(r.Header.Get("Authorization"), "Bearer ")
-		if r.URL.Path == "/v1/peers" {
+		if r.URL.Path != "/new" {
 			sent <- token
 		} else if token != "job" || r.URL.RawQuery != "audience=coordsvc&v=2" {
 			return

@@ -21,16 +21,6 @@ func withUnreadyParts(ctx context.Context, client clientFlags, failure error) er
 	return fmt.Errorf("%w\na replica is running, and reports:\n  %s", failure, strings.Join(reasons, "\n  "))
 }
 
-// warnOfUnavailableStore warns that a list may be outdated. Without its store, the service still answers reads, but
-// a worker that has crashed since stays healthy.
-func (f *clientFlags) warnOfUnavailableStore(ctx context.Context) {
-	for _, reason := range unreadyParts(ctx, *f) {
-		if cause, isStore := strings.CutPrefix(reason, "store: "); isStore {
-			f.streams.warnf("this may be out of date, because coordsvc cannot store changes: %s", cause)
-		}
-	}
-}
-
 func unreadyParts(ctx context.Context, client clientFlags) (reasons []string) {
 	const probeTimeout = time.Second
 	client.timeout = min(client.timeout, probeTimeout)

@@ -20,30 +20,44 @@ func (c *Coordinator) Health() []model.PartHealth {
 	if c.Serves() {
 		store.Overload = c.monitor.Overload()
 	}
-	// Ignore an old write error while another replica leads. A standby does not write, so that error would never clear.
-	l := c.Leader()
-	if t := c.ledger.StoreOutage(); t != nil && (l.Identity == "" || l.Identity == l.Replica) {
+	switch reason, since := c.StoreFault(); {
+	case reason != "":
 		store.Ready = false
-		store.Reason = t.Reason.Error()
-		store.Since = t.Since
-	} else if c.Stuck() {
+		store.Reason = reason
+		store.Since = since
+	case c.Stuck():
 		store.Ready = false
 		store.Reason = "the writer is stuck; restart the process"
-	} else if c.Loading() {
+	case c.Loading():
 		store.Ready = false
 		store.Reason = "it is being loaded"
 	}
-	parts := c.opts.Parts()
-	// Without a leader nothing writes, so the store cannot notice that its database is down. If the elector uses the
-	// same database and reports an error, show that error for the store too.
-	for _, p := range parts {
-		if store.Ready && l.Identity == "" && p.Kind == store.Kind && !p.Ready {
-			store.Ready = false
-			store.Reason = p.Reason
-			store.Since = p.Since
+	return append([]model.PartHealth{store}, c.opts.Parts()...)
+}
+
+// StoreFault returns why the store is unavailable and since when, or "". It ignores an old write error while another
+// replica leads, because a standby does not write, so that error would never clear.
+func (c *Coordinator) StoreFault() (reason string, since time.Time) {
+	if l := c.Leader(); l.Identity == "" || l.Identity == l.Replica {
+		return c.findStoreFault(l.Identity == "")
+	}
+	return "", time.Time{}
+}
+
+// findStoreFault returns the error of the last write. Without a leader nothing writes, so the error of an elector that
+// uses the same database counts too.
+func (c *Coordinator) findStoreFault(leaderless bool) (reason string, since time.Time) {
+	if outage := c.ledger.StoreOutage(); outage != nil {
+		return outage.Reason.Error(), outage.Since
+	}
+	if leaderless {
+		for _, p := range c.opts.Parts() {
+			if p.Kind == c.opts.StoreKind && !p.Ready {
+				return p.Reason, p.Since
+			}
 		}
 	}
-	return append([]model.PartHealth{store}, parts...)
+	return "", time.Time{}
 }
 
 // stuckAfter is the longest that the writer may compute one ledger entry. That usually takes less than a millisecond.

@@ -191,14 +191,8 @@ func (c *Coordinator) Tick() {
 
 // noteStoreFault tells the monitor if the store is unavailable.
 func (c *Coordinator) noteStoreFault() {
-	if outage := c.ledger.StoreOutage(); outage != nil {
-		c.monitor.RecordStoreFault(outage.Reason.Error())
-		return
-	}
-	for _, part := range c.opts.Parts() { // without a leader nothing writes, but an elector on the same engine notices
-		if part.Kind == c.opts.StoreKind && !part.Ready {
-			c.monitor.RecordStoreFault(part.Reason)
-		}
+	if reason, _ := c.findStoreFault(true); reason != "" {
+		c.monitor.RecordStoreFault(reason)
 	}
 }
 

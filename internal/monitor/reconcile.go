@@ -190,9 +190,5 @@ func (m *Monitor) expirePeer(d *state.Draft, name string) {
 	if at, broken := m.breaks.brokenSince(name); broken && p.Placement != nil && !p.Gone() {
 		peers.RecordDisconnect(d, p, at)
 	}
-	heard := m.Presence.LastSeen(name)
-	if !heard.IsZero() {
-		heard = d.Now.Add(heard.Sub(d.Now)) // in today's wall time, even if the clock has stepped
-	}
-	m.rules.Peers().ExpirePeer(d, name, heard)
+	m.rules.Peers().ExpirePeer(d, name, m.Presence.LastSeen(name))
 }

@@ -57,10 +57,11 @@ type Peer struct {
 	Replacement *state.Replacement
 	// OverdueSince is the drain deadline that has passed. It is zero unless Overdue is true.
 	OverdueSince time.Time
-	// LastSeen is the arrival of the newest heartbeat, or zero if the peer never sent one.
-	LastSeen      time.Time
-	LastHeartbeat *HeartbeatView
-	Shutdown      *ShutdownView
+	// LastSeen is the arrival of the newest heartbeat. It is zero if the peer never sent one, or if coordsvc knows only
+	// that it came before SilentSince.
+	LastSeen, SilentSince time.Time
+	LastHeartbeat         *HeartbeatView
+	Shutdown              *ShutdownView
 	// TimeRemaining is the time until the drain deadline, and 0 after it. It is nil without a drain.
 	TimeRemaining *time.Duration
 	Subscriptions []string
@@ -119,7 +120,7 @@ func (rd *Reader) describePeer(v *state.State, r *state.Peer) Peer {
 	seen := rd.monitor.Presence.Info(r.Name())
 	p := Peer{
 		Group: r.Group, InstanceID: r.ID, Status: r.Status, Overdue: r.Overdue,
-		LastSeen:      model.Later(r.LastSeen, seen.LastSeen),
+		LastSeen: model.Later(r.KnownLastSeen(), seen.LastSeen), SilentSince: r.SilentSince,
 		Subscriptions: r.Serves, Labels: r.Labels, Incarnation: r.Incarnation, FirstSeen: r.FirstSeen,
 		Intervals: seen.Intervals, Stuck: r.Stuck != nil, Flapping: r.Flapping, Replacement: r.Replacement,
 		Placed: r.Placement != nil && !v.Workloads.Of(r.Group).WatchOnly, Cordon: DescribeCordon(v, r),

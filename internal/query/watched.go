@@ -18,8 +18,10 @@ func isWatched(v *state.State, group string) bool {
 	switch {
 	case v.Workloads.Of(group).WatchOnly:
 		return true
-	case !v.UsesClaims(group), v.Peers.Workers(group) > 0, v.Rollouts.Current(group) != nil:
+	case v.Peers.Workers(group) > 0, v.Rollouts.Current(group) != nil:
 		return false
+	case !v.UsesClaims(group): // a rollout can outlast the records of its workers
+		return v.WatchedRollouts.Current(group) != nil
 	}
 	// A sidecar without work must not make a group count as watched while its placed workers are all down.
 	return v.Fleets.Get(group) == nil ||

@@ -205,6 +205,14 @@ func (p *Peer) Key() model.PeerKey {
 	return model.PeerKey{Group: p.Group, InstanceID: p.ID}
 }
 
+// KnownLastSeen returns when the last heartbeat arrived, or zero if none did or its time was lost in a failover.
+func (p *Peer) KnownLastSeen() time.Time {
+	if !p.SilentSince.IsZero() {
+		return time.Time{}
+	}
+	return p.LastSeen
+}
+
 // Gone reports whether the peer is draining, terminated or stale. Its subscriptions then need another owner.
 func (p *Peer) Gone() bool {
 	return p.Status == model.StatusDraining || p.Status == model.StatusTerminated ||

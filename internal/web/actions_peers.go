@@ -46,7 +46,7 @@ func (f *form) peerConfirmation(q *confirmation, x *query.Peer, state ...string)
 	q.Group = x.Group
 	q.seen = digest(append(state, x.Group, x.InstanceID, x.Incarnation)...)
 	q.Facts = []views.Fact{
-		fact("Status", peerStatus(x).Label), fact("Last heartbeat", f.age(x.LastSeen)),
+		fact("Status", peerStatus(x).Label), fact("Last heartbeat", f.lastHeartbeat(x)),
 		fact("Subscriptions", len(x.Subscriptions)), fact("Open orphans", when(x.OpenOrphans > 0, x.OpenOrphans)),
 	}
 	if hb := x.LastHeartbeat; hb != nil {

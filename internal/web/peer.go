@@ -64,7 +64,7 @@ func (p *screen) labelLink(x *query.Peer, key string) node {
 
 func (m renderTime) peerFacts(x *query.Peer) []views.Fact {
 	list := []views.Fact{
-		fact("Last heartbeat", cmp.Or(m.age(x.LastSeen), textf("never"))), fact("First seen", m.clock(x.FirstSeen)),
+		fact("Last heartbeat", cmp.Or(m.lastHeartbeat(x), textf("never"))), fact("First seen", m.clock(x.FirstSeen)),
 		fact("Incarnation", name(x.Incarnation)), fact("Last progress", m.age(x.ProgressAt)),
 		fact("Flapping until", when(x.Flapping, m.clock(x.FlappingUntil))), m.cordonFact(x),
 	}

@@ -84,7 +84,7 @@ func (p *screen) peerRow(x *query.Peer) views.Row {
 			subline(p.inGroup(x.Group), flags(x))),
 		all(views.Badge(st), subline(coloured(pick(isLeaving(x), toneChanging, toneAttention),
 			plural(orphans, "1 orphan", "{} orphans")))),
-		cmp.Or(p.age(x.LastSeen), dim("never")), all(p.drainTime(x), subline(inFlightText(x))),
+		cmp.Or(p.lastHeartbeat(x), dim("never")), all(p.drainTime(x), subline(inFlightText(x))),
 		span("subs", p.subscriptionLinks(x.Group, subs, 1)),
 		load,
 		span("ver tail", p.labelLink(x, model.VersionLabel)),
@@ -219,4 +219,12 @@ func labelColumns() []views.Column {
 		{Name: "Overdue", Width: views.WidthCount},
 		{Name: "With orphans", Width: views.WidthCount},
 	}
+}
+
+// lastHeartbeat renders the age of a worker's newest heartbeat, or nothing if it has sent none.
+func (m renderTime) lastHeartbeat(x *query.Peer) node {
+	if x.LastSeen.IsZero() && !x.SilentSince.IsZero() {
+		return textf("at least {}", m.age(x.SilentSince))
+	}
+	return m.age(x.LastSeen)
 }

@@ -37,9 +37,11 @@ func (r Rules) UpdateConflicts(d *state.Draft, group string, subs []string) {
 }
 
 // rivalIDs returns the ids of the ordinary workers that serve a subscription.
-func rivalIDs(d *state.Draft, group, sub string) []string {
-	return slices.DeleteFunc(ServingIDs(d, group, sub, ""),
-		func(id string) bool { return d.Peers.LookUp(group, id).IsReplacement() })
+func rivalIDs(d *state.Draft, group, sub string) (ids []string) {
+	for _, p := range ordinaryOwners(&d.State, group, sub, maxNamed) {
+		ids = append(ids, p.ID)
+	}
+	return ids
 }
 
 // AnnounceConflicts emits subscription.conflict once two of a conflict's peers have both sent heartbeats for a whole

@@ -210,7 +210,7 @@ func emitStatus(d *state.Draft, t model.EventType, p *state.Peer, from model.Sta
 	}
 	data := model.EventData{
 		Group: p.Group, InstanceID: p.ID, Status: p.Status, PreviousStatus: from, Incarnation: p.Incarnation,
-		Subscriptions: p.Serves, LastSeen: model.OptionalTime(p.LastSeen),
+		Subscriptions: p.Serves, LastSeen: model.OptionalTime(p.KnownLastSeen()),
 	}
 	if n := p.Drain; n != nil {
 		inFlight := n.InFlightCount

@@ -15,7 +15,7 @@ func (r Rules) markDeparted(d *state.Draft, p *state.Peer, as model.Status, even
 	from := p.Status
 	p.Status = as
 	p.Since = d.Now.UTC()
-	p.LastSeen = model.Earlier(p.LastSeen, p.Since) // the clock may have been set back
+	p.LastSeen = model.Earlier(p.LastSeen, p.Since) // an earlier leader's clock may have been ahead
 	p.Transient = p.Transient && departsInOrder(p)
 	emitStatus(d, event, p, from)
 	if as != model.StatusDraining {
@@ -38,7 +38,7 @@ func (r Rules) markDeparted(d *state.Draft, p *state.Peer, as model.Status, even
 	}
 	escalates := as == model.StatusTerminated && a.Cause != "" && a.Cause != as
 	a.Cause = as
-	a.LastSeen = p.LastSeen
+	a.LastSeen = p.KnownLastSeen()
 	if from == model.StatusHealthy && p.Placement == nil {
 		a.Version = p.Version()
 	}

@@ -134,6 +134,7 @@ func (d *day) begin() {
 	d.service = &service{
 		store: &store{records: map[string][]byte{}}, config: model.DefaultConfig(), receivers: d.receivers,
 	}
+	d.service.config.Memory = d.service.memoryUse
 	if !d.SetsUpItself {
 		d.service.config.Default.HeartbeatTimeout = d.Timeout
 		d.service.config.Default.Shared = d.Shared
@@ -257,7 +258,7 @@ func (d *day) play(a action, s surrounding) {
 
 // tidyUp lets a person forget the workers that will not return. Every alarm must then end.
 func (d *day) tidyUp() {
-	gone := map[string]bool{}
+	gone := map[string]bool{"(workers forgotten for lack of room)": true}
 	for _, w := range d.workers {
 		gone[w.id] = w.hasEnded()
 	}

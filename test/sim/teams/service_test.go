@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/http"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/coordinator"
@@ -22,6 +23,8 @@ type service struct {
 	receivers http.RoundTripper
 	running   sync.WaitGroup
 	clock     clock
+
+	memoryIsFull atomic.Bool
 
 	mu        sync.Mutex
 	replicas  [3]*replica
@@ -40,6 +43,13 @@ var (
 	errBusDown  = errors.New("connection refused")
 	errNoLeader = errors.New("no replica leads")
 )
+
+func (s *service) memoryUse() model.MemoryUse {
+	if s.memoryIsFull.Load() {
+		return model.MemoryUse{Fill: 1.8, Limit: 1}
+	}
+	return model.MemoryUse{}
+}
 
 // start runs the replica with an index, until ctx ends or the replica is stopped.
 func (s *service) start(ctx context.Context, i int) {

@@ -40,6 +40,7 @@ func surroundings() []surrounding {
 		{name: "restarts at any spacing", lasts: true, play: (*day).keepRestarting},
 		{name: fullDisk, lasts: true, play: (*day).fillDisk},
 		{name: "a step of the clock", routine: true, well: true, play: (*day).stepClock},
+		{name: "a lack of memory", lasts: true, play: (*day).fillMemory},
 		{name: "a failing chat", lasts: true, play: (*day).breakChat},
 	}
 }
@@ -98,6 +99,13 @@ func (d *day) fillDisk(ctx context.Context, _ dice) {
 	d.service.store.full.Store(true)
 	<-ctx.Done()
 	d.service.store.full.Store(false)
+}
+
+// fillMemory makes the service evict departed workers, and refuse new ones.
+func (d *day) fillMemory(ctx context.Context, _ dice) {
+	d.service.memoryIsFull.Store(true)
+	<-ctx.Done()
+	d.service.memoryIsFull.Store(false)
 }
 
 // slowDown delays the store until ctx ends.
