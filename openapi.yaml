@@ -4616,6 +4616,13 @@ components:
           type: boolean
           nullable: true
           description: The process has started through `POST /v1/replacements`. Send it in every heartbeat. The default is false.
+        next_run_within_seconds:
+          type: number
+          format: double
+          minimum: 0
+          maximum: 3456000
+          nullable: true
+          description: The same as in a shutdown notification. It lets coordsvc watch a job's first run too.
         transient:
           type: boolean
           nullable: true
@@ -5260,7 +5267,7 @@ components:
           type: number
           format: double
           minimum: 1
-          maximum: 86400
+          maximum: 3456000
           description: How long a subscription may be free or stopping before `subscription.unserved`. The default is 30.
         start_within_seconds:
           type: number
@@ -5288,7 +5295,14 @@ components:
           maximum: 2592000
           description: >-
             An orphan that is not declared is dismissed once it has had no worker for this long. The default is 0, which
-            dismisses none.
+            dismisses none. The orphans of a group that is left without any work stay, unless `min_workers` is 0.
+        min_workers:
+          type: integer
+          minimum: 0
+          maximum: 1000000
+          description: >-
+            With fewer healthy workers that have work, `subscription.understaffed` is raised after `alert_after`. Placed
+            workers count even without work, and so do idle jobs. 0 says that the group scales to zero.
         shared_subscriptions:
           type: boolean
           description: Whether several healthy workers may report one subscription without a conflict. The default is false.
@@ -5346,6 +5360,7 @@ components:
         report_within_seconds: {type: number, format: double}
         keep_removed_seconds: {type: number, format: double, description: 'Absent if it is 0.'}
         dismiss_after_seconds: {type: number, format: double, description: 'Absent if it is 0.'}
+        min_workers: {type: integer, description: 'Absent unless the workload sets it.'}
         shared_subscriptions: {type: boolean, description: 'Absent if it is false.'}
         heartbeat_timeout_seconds: {type: number, format: double, description: 'Absent unless the workload sets it.'}
         stuck_after_seconds: {type: number, format: double, description: 'Absent unless the workload sets it.'}
@@ -5400,6 +5415,7 @@ components:
         stalled: {type: integer, minimum: 0, description: 'They have a worker, but make no progress.'}
         crash_looping: {type: integer, minimum: 0, description: "They are watched, and their workers keep crashing."}
         paused: {type: integer, minimum: 0, description: 'An operator has paused them.'}
+        idle: {type: integer, minimum: 0, description: 'They belong to a job that is between two runs. Absent for none.'}
     Rollout:
       type: object
       required: [group, verdict, version, versions, longest_gap_seconds, counts]
@@ -5422,6 +5438,10 @@ components:
           description: |
             The longest time for which a subscription did not run since `version` appeared, including gaps that have not
             ended.
+        longest_overlap_seconds:
+          type: number
+          format: double
+          description: The longest time for which two watched workers ran one subscription. Absent for none, and for shared subscriptions.
         steps: {type: integer, description: 'How many subscriptions are steps, apart from the paused ones. Absent for none.'}
         stepped: {type: integer, description: "How many of those had their last success on `version`."}
         waiting_for: {type: string, description: "For watched work, one thing that the rollout is still waiting for, as text for people."}
@@ -5487,6 +5507,10 @@ components:
           type: number
           format: double
           description: The longest time for which a subscription did not run, until it started again.
+        longest_overlap_seconds:
+          type: number
+          format: double
+          description: The longest time for which two watched workers ran one subscription. Absent for none, and for shared subscriptions.
         crashes: {type: integer, minimum: 0, description: 'How many processes of the new version crashed. Absent for a rollout from before coordsvc counted them.'}
         reason: {type: string, description: "For watched work, why the rollout ended without being complete, as text for people."}
         summary: {type: string, description: 'The verdict as a sentence for people.'}
@@ -5580,10 +5604,10 @@ components:
         state:
           type: string
           description: >-
-            One word for people: `served`, `starting`, `stopping`, `waiting`, `failing`, `resting`, `stalled`, `conflict`
-            or `paused`. More may be added.
+            One word for people: `served`, `starting`, `stopping`, `waiting`, `failing`, `resting`, `stalled`, `conflict`,
+            `paused` or `idle`. More may be added.
         state_since: {type: string, format: date-time, description: "When the subscription last worked, or since when it has been served or paused. It is absent if that is unknown."}
-        cause: {type: string, description: 'Why it does not work, in words for people: the handler''s error, for example. Absent while it is served.'}
+        cause: {type: string, description: 'Why it does not work, in words for people: the handler''s error, for example. For an idle job, its last run and the next. Absent while it is served.'}
         condition: {$ref: '#/components/schemas/PlacementCondition'}
         phase:
           type: string
@@ -5880,6 +5904,16 @@ components:
           type: boolean
           nullable: true
           description: The same as `transient` in a heartbeat.
+        next_run_within_seconds:
+          type: number
+          format: double
+          minimum: 0
+          maximum: 3456000
+          nullable: true
+          description: |
+            Send it in the last notification of a job's run. The subscriptions are then idle instead of orphaned, until
+            this time has passed without another run. With the intent `health_failure`, the run has failed, and the
+            alarm shows the `exit_code` in `metadata`. The default is 0, which means that the worker is no job.
     ShutdownReply:
       type: object
       required: [notification, status, outcome, time_remaining_seconds]
@@ -6657,7 +6691,8 @@ components:
         `subscription.unserved`, `subscription.served`, `subscription.stalled`, `subscription.stall_ended`,
         `subscription.paused`, `subscription.resumed`, `subscription.orphaned`,
         `subscription.orphaned_ended`, `subscription.overdue`, `subscription.overdue_ended`,
-        `subscription.stuck`, `subscription.stuck_ended`, `subscription.rollout_failing`,
+        `subscription.stuck`, `subscription.stuck_ended`, `subscription.understaffed`,
+        `subscription.understaffed_ended`, `subscription.rollout_failing`,
         `subscription.rollout_failing_ended`, `subscription.rewound`, `subscription.rewound_ended`,
         `subscription.unsaved`, `subscription.unsaved_ended`, `run.failed`,
         `assignment.created`, `assignment.delivered`, `assignment.acknowledged`, `assignment.expired`,
@@ -6721,7 +6756,7 @@ components:
         subscription: {type: string, description: 'In `subscription.conflict`, `subscription.stalled` and their ends.'}
         peers:
           type: array
-          description: All workers that report the subscription.
+          description: All workers that report the subscription. In `subscription.understaffed`, the workers that were lost last.
           items: {type: string}
         incarnations:
           type: array
@@ -6739,7 +6774,7 @@ components:
         position: {type: integer, format: int64, description: 'In `subscription.stalled`.'}
         version: {type: string, description: 'The worker''s label `version`, in `run.failed`.'}
         end: {type: string, description: 'In `run.failed`: `failed` or `crashed`. More may be added.'}
-        detail: {type: string, description: 'The error of the first handler, in `run.failed`. In `subscription.orphaned`, the crashes or the refused heartbeats that have caused it.'}
+        detail: {type: string, description: 'The error of the first handler, in `run.failed`. In `subscription.orphaned`, the crashes, a job, the flapping or the refused heartbeats that have caused it.'}
         crash_loop: {type: boolean, description: 'True in a `subscription.orphaned` about workers that keep crashing.'}
         swings: {type: integer, minimum: 0, description: 'The number of recoveries from staleness, in `peer.flapping`.'}
         identity: {type: string, description: 'In `leader.changed`.'}

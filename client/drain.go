@@ -27,9 +27,10 @@ func (w *Worker) drain(life context.Context, ended <-chan struct{}) {
 	announcing, stop := context.WithCancel(life)
 	defer stop()
 	announcer := make(chan struct{})
+	workEnded := make(chan struct{})
 	go func() {
 		defer close(announcer)
-		w.announce(announcing, began)
+		w.announce(announcing, began, workEnded)
 	}()
 	departure := w.departure()
 	within, cancel := context.WithDeadline(life, began.Add(departure.Within))
@@ -43,6 +44,7 @@ func (w *Worker) drain(life context.Context, ended <-chan struct{}) {
 		s.workEnded = true
 		s.failure = err
 	})
+	close(workEnded)
 	if err != nil {
 		w.opts.Logger.Warn("the work ended with an error", "instance_id", w.InstanceID(), "error", err)
 	}
@@ -56,7 +58,7 @@ func (w *Worker) drain(life context.Context, ended <-chan struct{}) {
 // finalMessageWindow returns for how long the final notification is retried.
 func (w *Worker) finalMessageWindow(began time.Time, d Departure) time.Duration {
 	switch {
-	case w.opts.FarewellTimeout > 0 || d.Within == 0:
+	case w.opts.FarewellTimeout > 0 || w.opts.NextRunWithin > 0 || d.Within == 0:
 		return w.opts.farewellTimeout()
 	case w.Snapshot().Status == "": // the service has never responded, so no work is waiting for this worker
 		return time.Second
@@ -64,7 +66,13 @@ func (w *Worker) finalMessageWindow(began time.Time, d Departure) time.Duration 
 	return max(time.Until(began.Add(briefOutage)), time.Second)
 }
 
+// jobFarewellTimeout outlasts a failover, because a run whose last message is lost counts as failed.
+const jobFarewellTimeout = 2 * time.Minute
+
 func (o *Options) farewellTimeout() time.Duration {
+	if o.NextRunWithin > 0 {
+		return orDefault(o.FarewellTimeout, jobFarewellTimeout)
+	}
 	return orDefault(o.FarewellTimeout, DefaultFarewellTimeout)
 }
 
@@ -105,14 +113,22 @@ func (w *Worker) departure() Departure {
 }
 
 // announce repeats the shutdown notification until a replica acknowledges it.
-func (w *Worker) announce(ctx context.Context, began time.Time) {
+func (w *Worker) announce(ctx context.Context, began time.Time, workEnded <-chan struct{}) {
 	defer close(w.announced)
 	if !w.HasJoined() {
 		return
 	}
 	// The work has usually ended already, so wait briefly to report both in one notification.
 	if w.departure().Within == 0 {
-		sleep(ctx, 10*time.Millisecond)
+		patience := 10 * time.Millisecond
+		if w.opts.NextRunWithin > 0 { // a notification without the run's result would open orphans
+			patience = time.Second
+		}
+		select {
+		case <-workEnded:
+		case <-time.After(patience):
+		case <-ctx.Done():
+		}
 	}
 	retry := newBackoff(briefRetry)
 	for {
@@ -168,6 +184,7 @@ func (w *Worker) sendShutdown(ctx context.Context, began time.Time) error {
 	if ended {
 		left = 0
 		body.InFlightCount = nil
+		body.NextRunWithinSeconds = nilIfZero(w.opts.NextRunWithin.Seconds())
 	}
 	body.Intent = d.Intent
 	body.DrainTimeoutSeconds = new(left.Seconds())

@@ -27,6 +27,7 @@ func (w *Worker) buildHeartbeat() *rest.HeartbeatRequest {
 	m.LoadFactor = s.loadFactor
 	m.IsLeader = s.isLeader
 	m.Transient = nilIfZero(w.opts.Transient)
+	m.NextRunWithinSeconds = nilIfZero(w.opts.NextRunWithin.Seconds())
 	m.Replacement = nilIfZero(s.granted != nil)
 	if len(s.labels) > 0 {
 		m.Labels = &s.labels

@@ -78,6 +78,9 @@ type Options struct {
 	JoinLater bool
 	// Transient is for one run of a job. Unless it fails, the service emits no events for it, and soon forgets it.
 	Transient bool
+	// NextRunWithin makes the worker one run of a job, whose next run must begin within this time. Its subscriptions
+	// are idle until then, unless it leaves with HealthFailure. Its last message is retried for two minutes.
+	NextRunWithin time.Duration
 
 	// Token is sent as a bearer token. TokenFile is a file with one, read again for each request, so that it
 	// may be replaced.
@@ -172,7 +175,8 @@ func (o Options) withDefaults() (Options, error) {
 	}
 	for name, d := range map[string]*time.Duration{
 		"RequestTimeout": &o.RequestTimeout, "DrainTimeout": &o.DrainTimeout, "FarewellTimeout": &o.FarewellTimeout,
-		"Grace": &o.Grace,
+		"NextRunWithin": &o.NextRunWithin,
+		"Grace":         &o.Grace,
 	} {
 		if *d < 0 {
 			return o, fmt.Errorf("client: Options.%s is %s; give a positive duration, or 0 for the default", name, *d)

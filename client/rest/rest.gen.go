@@ -1014,7 +1014,7 @@ type EventData struct {
 	// Deadline The end of the drain window.
 	Deadline *time.Time `json:"deadline,omitempty"`
 
-	// Detail The error of the first handler, in `run.failed`. In `subscription.orphaned`, the crashes or the refused heartbeats that have caused it.
+	// Detail The error of the first handler, in `run.failed`. In `subscription.orphaned`, the crashes, a job, the flapping or the refused heartbeats that have caused it.
 	Detail *string `json:"detail,omitempty"`
 
 	// End In `run.failed`: `failed` or `crashed`. More may be added.
@@ -1057,7 +1057,7 @@ type EventData struct {
 	// PeerCount Workers of the group, in `group.mass_staleness`.
 	PeerCount *int `json:"peer_count,omitempty"`
 
-	// Peers All workers that report the subscription.
+	// Peers All workers that report the subscription. In `subscription.understaffed`, the workers that were lost last.
 	Peers *[]string `json:"peers,omitempty"`
 
 	// Position In `subscription.stalled`.
@@ -1136,7 +1136,8 @@ type EventList struct {
 // `subscription.unserved`, `subscription.served`, `subscription.stalled`, `subscription.stall_ended`,
 // `subscription.paused`, `subscription.resumed`, `subscription.orphaned`,
 // `subscription.orphaned_ended`, `subscription.overdue`, `subscription.overdue_ended`,
-// `subscription.stuck`, `subscription.stuck_ended`, `subscription.rollout_failing`,
+// `subscription.stuck`, `subscription.stuck_ended`, `subscription.understaffed`,
+// `subscription.understaffed_ended`, `subscription.rollout_failing`,
 // `subscription.rollout_failing_ended`, `subscription.rewound`, `subscription.rewound_ended`,
 // `subscription.unsaved`, `subscription.unsaved_ended`, `run.failed`,
 // `assignment.created`, `assignment.delivered`, `assignment.acknowledged`, `assignment.expired`,
@@ -1590,6 +1591,9 @@ type HeartbeatRequest struct {
 
 	// LoadFactor The worker's load, as a finite number where 1 is full. The service only shows it.
 	LoadFactor *float64 `json:"load_factor,omitempty"`
+
+	// NextRunWithinSeconds The same as in a shutdown notification. It lets coordsvc watch a job's first run too.
+	NextRunWithinSeconds *float64 `json:"next_run_within_seconds,omitempty"`
 
 	// Pending The subscriptions that the worker is starting or stopping. If a draining worker sends both lists, even empty
 	// ones, claims on all other subscriptions become ready. Without `pending`, they wait for the end of the drain.
@@ -2097,7 +2101,7 @@ type PeerStatus string
 
 // Placement defines model for Placement.
 type Placement struct {
-	// Cause Why it does not work, in words for people: the handler's error, for example. Absent while it is served.
+	// Cause Why it does not work, in words for people: the handler's error, for example. For an idle job, its last run and the next. Absent while it is served.
 	Cause *string `json:"cause,omitempty"`
 
 	// Condition A `missing` subscription becomes `unserved` when the service emits `subscription.unserved` for it.
@@ -2157,7 +2161,7 @@ type Placement struct {
 	// Stalled It is behind and its position does not move, or its handler has stopped reporting.
 	Stalled bool `json:"stalled"`
 
-	// State One word for people: `served`, `starting`, `stopping`, `waiting`, `failing`, `resting`, `stalled`, `conflict` or `paused`. More may be added.
+	// State One word for people: `served`, `starting`, `stopping`, `waiting`, `failing`, `resting`, `stalled`, `conflict`, `paused` or `idle`. More may be added.
 	State *string `json:"state,omitempty"`
 
 	// StateSince When the subscription last worked, or since when it has been served or paused. It is absent if that is unknown.
@@ -2428,6 +2432,9 @@ type Rollout struct {
 	// ended.
 	LongestGapSeconds float64 `json:"longest_gap_seconds"`
 
+	// LongestOverlapSeconds The longest time for which two watched workers ran one subscription. Absent for none, and for shared subscriptions.
+	LongestOverlapSeconds *float64 `json:"longest_overlap_seconds,omitempty"`
+
 	// Stepped How many of those had their last success on `version`.
 	Stepped *int `json:"stepped,omitempty"`
 
@@ -2497,6 +2504,9 @@ type RolloutRecord struct {
 
 	// LongestGapSeconds The longest time for which a subscription did not run, until it started again.
 	LongestGapSeconds float64 `json:"longest_gap_seconds"`
+
+	// LongestOverlapSeconds The longest time for which two watched workers ran one subscription. Absent for none, and for shared subscriptions.
+	LongestOverlapSeconds *float64 `json:"longest_overlap_seconds,omitempty"`
 
 	// Moves How often a subscription was granted again, retries included.
 	Moves int `json:"moves"`
@@ -2671,6 +2681,11 @@ type ShutdownRequest struct {
 
 	// Metadata Any other data, at most 16 KiB. The service stores and shows it unchanged.
 	Metadata *json.RawMessage `json:"metadata,omitempty"`
+
+	// NextRunWithinSeconds Send it in the last notification of a job's run. The subscriptions are then idle instead of orphaned, until
+	// this time has passed without another run. With the intent `health_failure`, the run has failed, and the
+	// alarm shows the `exit_code` in `metadata`. The default is 0, which means that the worker is no job.
+	NextRunWithinSeconds *float64 `json:"next_run_within_seconds,omitempty"`
 
 	// Subscriptions The subscriptions that the worker leaves. The default is the list in its last heartbeat.
 	Subscriptions *[]string `json:"subscriptions,omitempty"`
@@ -2879,6 +2894,9 @@ type Tally struct {
 
 	// HandingOver They are watched, and all of their workers are shutting down.
 	HandingOver int `json:"handing_over"`
+
+	// Idle They belong to a job that is between two runs. Absent for none.
+	Idle *int `json:"idle,omitempty"`
 
 	// Paused An operator has paused them.
 	Paused int `json:"paused"`
@@ -3152,8 +3170,11 @@ type Workload struct {
 	HeartbeatTimeoutSeconds *float64 `json:"heartbeat_timeout_seconds,omitempty"`
 
 	// KeepRemovedSeconds Absent if it is 0.
-	KeepRemovedSeconds  *float64 `json:"keep_removed_seconds,omitempty"`
-	LogsURL             *string  `json:"logs_url,omitempty"`
+	KeepRemovedSeconds *float64 `json:"keep_removed_seconds,omitempty"`
+	LogsURL            *string  `json:"logs_url,omitempty"`
+
+	// MinWorkers Absent unless the workload sets it.
+	MinWorkers          *int     `json:"min_workers,omitempty"`
 	Place               bool     `json:"place"`
 	ReportWithinSeconds *float64 `json:"report_within_seconds,omitempty"`
 	ReturnWithinSeconds float64  `json:"return_within_seconds"`
@@ -3213,7 +3234,7 @@ type WorkloadRequest struct {
 	// AlertAfterSeconds How long a subscription may be free or stopping before `subscription.unserved`. The default is 30.
 	AlertAfterSeconds *float64 `json:"alert_after_seconds,omitempty"`
 
-	// DismissAfterSeconds An orphan that is not declared is dismissed once it has had no worker for this long. The default is 0, which dismisses none.
+	// DismissAfterSeconds An orphan that is not declared is dismissed once it has had no worker for this long. The default is 0, which dismisses none. The orphans of a group that is left without any work stay, unless `min_workers` is 0.
 	DismissAfterSeconds *float64 `json:"dismiss_after_seconds,omitempty"`
 
 	// HeartbeatTimeoutSeconds How long a worker may send no heartbeat before it is stale. The default is the service's setting. A shorter timeout applies to each worker from its next heartbeat on.
@@ -3227,6 +3248,9 @@ type WorkloadRequest struct {
 
 	// LogsURL A template for the link from each run to its logs. It may have `{group}`, `{subscription}`, `{instance_id}` and `{version}`. `{from}` and `{to}` are times in RFC 3339, and `{from_ms}` and `{to_ms}` Unix milliseconds.
 	LogsURL *string `json:"logs_url,omitempty"`
+
+	// MinWorkers With fewer healthy workers that have work, `subscription.understaffed` is raised after `alert_after`. Placed workers count even without work, and so do idle jobs. 0 says that the group scales to zero.
+	MinWorkers *int `json:"min_workers,omitempty"`
 
 	// Place Whether the service gives work to senders of `can_serve`. With false, it only watches. The default is true.
 	Place *bool `json:"place,omitempty"`

@@ -82,7 +82,10 @@ func (m *managedAgent) run(ctx context.Context) (int, error) {
 	if o.Elect != "" {
 		o.Worker.OnDrain = m.awaitCampaign
 		o.Worker.JoinLater = o.Once
-		o.Worker.Transient = o.Once
+		o.Worker.Transient = o.Once && !o.isJob()
+		if o.isJob() {
+			o.Worker.Subscriptions = []string{o.Elect}
+		}
 	}
 	var err error
 	if m.list != nil {

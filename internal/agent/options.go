@@ -14,6 +14,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/client"
 	"github.com/coordsvc/coordsvc/internal/agent/preemption"
+	"github.com/coordsvc/coordsvc/internal/model"
 )
 
 // Options configures the program that the agent runs, and how it is reported.
@@ -124,6 +125,22 @@ func (o *Options) validateManaged() error {
 	return nil
 }
 
+func (o *Options) isJob() bool { return o.Worker.NextRunWithin != 0 }
+
+func (o *Options) validateJob() error {
+	switch within := o.Worker.NextRunWithin; {
+	case !o.isJob():
+	case within < time.Second || within > model.MaxJobPeriod:
+		return errors.New("--next-run-within must be from 1s to 40d")
+	case len(o.Each) > 0 || o.Replacement || o.Recycle || o.Elect != "" && !o.Once:
+		return errors.New("--next-run-within is for a program that runs to its end; " +
+			"leave out --each, --all, --replacement and --recycle, and give --elect only with --once")
+	case o.Elect == "" && len(o.Worker.Subscriptions) == 0:
+		return errors.New("--next-run-within needs --subscriptions, with the job's name")
+	}
+	return nil
+}
+
 func (o *Options) validateEach() error {
 	listed := o.List.Path != ""
 	switch {
@@ -161,7 +178,7 @@ func (o *Options) Validate() error {
 	if o.StateInterval < 100*time.Millisecond {
 		return fmt.Errorf("--state-interval is %s; give at least 100ms", o.StateInterval)
 	}
-	if err := cmp.Or(o.validateManaged(), o.validateEach()); err != nil {
+	if err := cmp.Or(o.validateManaged(), o.validateEach(), o.validateJob()); err != nil {
 		return err
 	}
 	if err := o.Preemption.Validate(); err != nil {

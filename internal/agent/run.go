@@ -210,6 +210,9 @@ func (a *agent) awaitChild(context.Context, client.Departure) error {
 	if a.child == nil {
 		return nil
 	}
+	if a.opts.isJob() && a.end.exitCode() != 0 { // a job that was stopped has not done its work
+		return failedError{a.end}
+	}
 	if a.leaving != nil && a.end.signal == a.leaving { // a supervisor may have sent it before the agent did
 		return nil
 	}
@@ -224,7 +227,7 @@ const finalMessageTimeout, finalMessageTimeoutInOutage = time.Second, 100 * time
 // once, and as failed unless its exit code is 0.
 func (a *agent) announceExit() {
 	seen := a.worker.Snapshot()
-	if a.leaving != nil && seen.Status != "" { // the worker repeats its last message through a brief outage
+	if a.leaving != nil && seen.Status != "" && !a.opts.isJob() { // the worker repeats its last message through a brief outage
 		<-a.worker.Done()
 		return
 	}
@@ -239,6 +242,10 @@ func (a *agent) announceExit() {
 }
 
 func (a *agent) awaitFinalMessage() {
+	if a.opts.isJob() {
+		a.awaitJobsResult()
+		return
+	}
 	timeout := finalMessageTimeout
 	if a.worker.Snapshot().Err != nil {
 		timeout = finalMessageTimeoutInOutage
@@ -251,5 +258,19 @@ func (a *agent) awaitFinalMessage() {
 	case <-timer.C:
 		a.worker.Abandon()
 		<-a.worker.Done()
+	}
+}
+
+// awaitJobsResult waits for as long as the worker retries its last message, or until a signal asks the agent to stop.
+func (a *agent) awaitJobsResult() {
+	for {
+		select {
+		case <-a.worker.Done():
+			return
+		case s := <-a.opts.Signals:
+			if isStopSignal(s) {
+				time.AfterFunc(finalMessageTimeout, a.worker.Abandon)
+			}
+		}
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"syscall"
 
 	"github.com/coordsvc/coordsvc/client"
+	"github.com/coordsvc/coordsvc/internal/agent/keeper"
 )
 
 // envSubscriptions is the variable that tells the child its subscriptions.
@@ -22,8 +23,9 @@ func (a *agent) begin(ctx, life context.Context, w client.Options) (err error) {
 	if len(w.Subscriptions) == 0 {
 		return a.beginWithChild(life, w)
 	}
-	// Report nothing for a mistyped command, because a replacement would hand its work back in vain.
-	if _, err := exec.LookPath(a.opts.Command[0]); err != nil {
+	// Report nothing for a mistyped command, because a replacement would hand its work back in vain. For a job,
+	// that is a failed run.
+	if _, err := exec.LookPath(a.opts.Command[0]); err != nil && !a.opts.isJob() {
 		return fmt.Errorf("%w: %w", ErrNotStarted, err)
 	}
 	w.JoinLater = a.opts.Replacement
@@ -42,6 +44,9 @@ func (a *agent) begin(ctx, life context.Context, w client.Options) (err error) {
 			return nil
 		}
 		err = fmt.Errorf("%w: %w", ErrNotStarted, err)
+		departure.Intent = client.HealthFailure
+		departure.Metadata = exitStatus{code: keeper.ExitNotStarted}.Metadata()
+	} else if a.opts.isJob() {
 		departure.Intent = client.HealthFailure
 	} else if !a.opts.Replacement {
 		departure.Intent = client.Graceful

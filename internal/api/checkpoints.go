@@ -94,7 +94,7 @@ func (h *handlers) AcceptCheckpoints(
 
 func formerFilter(pattern string, cause *string, within *float64, earlier *bool) model.FormerFilter {
 	return model.FormerFilter{
-		Pattern: pattern, Cause: model.FormerCause(wire.Value(cause)), Within: duration(wire.Value(within)),
+		Pattern: pattern, Cause: model.FormerCause(wire.Value(cause)), Within: wire.Duration(wire.Value(within)),
 		Earlier: wire.Value(earlier),
 	}
 }

@@ -2,7 +2,6 @@ package api
 
 import (
 	"fmt"
-	"math"
 	"net/http"
 	"net/url"
 	"time"
@@ -35,18 +34,6 @@ func optional[From, To any](from *From, convert func(From) To) *To {
 }
 
 func seconds(d *time.Duration) *float64 { return optional(d, time.Duration.Seconds) }
-
-// duration converts seconds to a Duration. A value that would overflow is clamped, so that validation can reject it.
-func duration(s float64) time.Duration {
-	ns := s * float64(time.Second)
-	switch {
-	case ns >= math.MaxInt64:
-		return math.MaxInt64
-	case ns <= math.MinInt64:
-		return math.MinInt64
-	}
-	return time.Duration(math.Round(ns))
-}
 
 // mapSlice converts each element of a slice. It never returns nil, so that an empty list is encoded as [].
 func mapSlice[From, To any](from []From, convert func(From) To) []To {

@@ -44,8 +44,8 @@ func TestDecodeBatch_ErrorHasTheHeartbeatsIndex(t *testing.T) {
 
 func TestDurationsThatDoNotFitBecomeTheNearest(t *testing.T) {
 	t.Parallel()
-	assert.EqualValues(t, math.MaxInt64, duration(1e300))
-	assert.EqualValues(t, math.MinInt64, duration(-1e300))
-	assert.EqualValues(t, 1_500_000_000, duration(1.5))
-	assert.EqualValues(t, 0, duration(0))
+	assert.EqualValues(t, math.MaxInt64, wire.Duration(1e300))
+	assert.EqualValues(t, math.MinInt64, wire.Duration(-1e300))
+	assert.EqualValues(t, 1_500_000_000, wire.Duration(1.5))
+	assert.EqualValues(t, 0, wire.Duration(0))
 }

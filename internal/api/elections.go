@@ -18,7 +18,7 @@ func (h *handlers) AcquireElection(
 	if err != nil {
 		return nil, err
 	}
-	t.TTL = duration(b.TTLSeconds)
+	t.TTL = wire.Duration(b.TTLSeconds)
 	t.Starting = wire.Value(b.Starting)
 	e, won, err := h.service.AcquireElection(ctx, t)
 	return apigen.AcquireElection200JSONResponse(electionAttempt(e, b.Identity, won)), err

@@ -68,8 +68,8 @@ func readExported(wrong *wire.Fields, pointer string, b *apigen.ExportedSubscrip
 	e.Pause = readPause(wrong, pointer, b.PauseReason, b.PausedUntil)
 	if s := b.Step; s != nil {
 		e.Step = &state.Step{
-			Schedule:    model.Schedule{Every: duration(s.EverySeconds), DueAt: instant("/step/due_at", s.DueAt)},
-			SucceededAt: instant("/step/succeeded_at", s.SucceededAt), Took: duration(wire.Value(s.DurationSeconds)),
+			Schedule:    model.Schedule{Every: wire.Duration(s.EverySeconds), DueAt: instant("/step/due_at", s.DueAt)},
+			SucceededAt: instant("/step/succeeded_at", s.SucceededAt), Took: wire.Duration(wire.Value(s.DurationSeconds)),
 			NotRunYet: s.SucceededAt == nil && b.CheckpointJSON == nil,
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/labstack/echo/v4"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/model/wire"
 )
 
 const (
@@ -55,7 +56,7 @@ func readWait(text string) (time.Duration, error) {
 			return 0, model.Invalid("/wait", fmt.Sprintf("%q is not a time; give seconds (30) or a unit (30s, 1m)",
 				text))
 		}
-		d = duration(seconds)
+		d = wire.Duration(seconds)
 	}
 	if d < 0 || d > maxWait {
 		return 0, model.Invalid("/wait", fmt.Sprintf("is %q; it must be from 0 to %v seconds", text, maxWait.Seconds()))

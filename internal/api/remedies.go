@@ -20,7 +20,7 @@ func (h *handlers) PauseSubscription(
 }
 
 func pause(reason string, seconds *float64) (model.Remedy, error) {
-	m := model.Remedy{Kind: model.RemedyPause, Reason: reason, Length: duration(wire.Value(seconds))}
+	m := model.Remedy{Kind: model.RemedyPause, Reason: reason, Length: wire.Duration(wire.Value(seconds))}
 	if seconds != nil && *seconds < 1 {
 		return m, model.Invalid("/duration_seconds", "must be at least 1; leave it out for a pause without an end")
 	}

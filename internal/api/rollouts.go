@@ -20,6 +20,7 @@ func (h *handlers) GetRollout(
 		Group: r.Group, Verdict: string(legacyVerdict(&report)), LongestGapSeconds: report.LongestGap.Seconds(),
 		Versions: mapSlice(report.Versions, rolloutVersion), Counts: workloadCounts(report.Counts),
 		WaitingFor: orNull(report.WaitingFor), Uncertain: orNull(report.Uncertain),
+		LongestOverlapSeconds: orNull(report.LongestOverlap.Seconds()),
 	}
 	if report.Watched {
 		out.Watched = new(true)
@@ -73,7 +74,7 @@ func rolloutRecord(r query.RolloutRecord) apigen.RolloutRecord {
 		EndedAt: timeOrNull(r.EndedAt),
 		Verdict: string(r.Verdict), Moves: r.Moves, LongestGapSeconds: r.LongestGap.Seconds(),
 		Reason: orNull(r.Left), Summary: orNull(r.String()), FirstDrainAt: timeOrNull(r.FirstDrainAt),
-		Uncertain: orNull(r.Uncertain),
+		Uncertain: orNull(r.Uncertain), LongestOverlapSeconds: orNull(r.LongestOverlap.Seconds()),
 	}
 	if len(r.Log.Samples) > 0 { // a rollout from an older version has no log
 		out.Crashes = &r.Log.CrashCount

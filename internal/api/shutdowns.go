@@ -63,11 +63,12 @@ func shutdownMessage(b *apigen.ShutdownRequest, typos []string) (model.Shutdown,
 		Incarnation:          wire.Value(b.Incarnation),
 		Finished:             wire.Value(b.Finished),
 		Transient:            wire.Value(b.Transient),
+		NextRunWithin:        wire.Duration(wire.Value(b.NextRunWithinSeconds)),
 		Typos:                typos,
 	}
 	wrong.RequireID(n.InstanceID, typos)
 	if b.DrainTimeoutSeconds != nil {
-		n.DrainTimeout = duration(*b.DrainTimeoutSeconds)
+		n.DrainTimeout = wire.Duration(*b.DrainTimeoutSeconds)
 		n.HasDrainTimeout = true
 	}
 	return n, wrong.Err()

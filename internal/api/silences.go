@@ -28,7 +28,7 @@ func (h *handlers) CreateSilence(
 	}
 	made, err := h.webhooks(ctx).CreateSilence(ctx, webhook.SilenceCreate{
 		Group: wire.Value(b.Group), InstanceID: wire.Value(b.InstanceID), Subscription: wire.Value(b.Subscription),
-		Until: until, Duration: optional(b.DurationSeconds, duration), Reason: b.Reason,
+		Until: until, Duration: optional(b.DurationSeconds, wire.Duration), Reason: b.Reason,
 	})
 	return apigen.CreateSilence201JSONResponse{
 		Body:    h.silence(made),

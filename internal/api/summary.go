@@ -76,6 +76,7 @@ func groupHealth(g *health.Group) *apigen.GroupHealth {
 			Running: t[state.RowRunning], HandingOver: t[state.RowHandingOver],
 			WithoutWorker: t[state.RowWithoutWorker], Unserved: t[state.RowUnserved],
 			Stalled: t[state.RowStalled], CrashLooping: t[state.RowCrashLoop], Paused: t[state.RowPaused],
+			Idle: orNull(t[state.RowIdle]),
 		},
 	}
 }

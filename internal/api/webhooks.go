@@ -27,7 +27,7 @@ func (h *handlers) CreateWebhook(
 		Format:      wire.Value(b.Format),
 		RoutingKey:  wire.Value(b.RoutingKey),
 		Template:    wire.Value(b.Template),
-		RemindEvery: duration(wire.Value(b.RemindEverySeconds)),
+		RemindEvery: wire.Duration(wire.Value(b.RemindEverySeconds)),
 		Concurrency: wire.Value(b.Concurrency),
 		Disabled:    b.Enabled != nil && !*b.Enabled,
 	})
@@ -61,7 +61,7 @@ func (h *handlers) UpdateWebhook(
 	w, err := h.webhooks(ctx).Patch(ctx, r.ID, webhook.Patch{
 		URL: b.URL, EventTypes: b.EventTypes, Groups: b.Groups, Headers: b.Headers, Description: b.Description,
 		Enabled: b.Enabled, Format: b.Format, RoutingKey: b.RoutingKey, Template: b.Template,
-		RemindEvery: optional(b.RemindEverySeconds, duration), Concurrency: b.Concurrency,
+		RemindEvery: optional(b.RemindEverySeconds, wire.Duration), Concurrency: b.Concurrency,
 	})
 	return apigen.UpdateWebhook200JSONResponse(h.webhookResponse(ctx, w)), err
 }
@@ -86,7 +86,7 @@ func (h *handlers) RotateWebhookSecret(
 	ctx context.Context, r apigen.RotateWebhookSecretRequestObject,
 ) (apigen.RotateWebhookSecretResponseObject, error) {
 	b := wire.Value(r.Body)
-	rotation := webhook.RotateSecret{Secret: wire.Value(b.Secret), Overlap: optional(b.OverlapSeconds, duration)}
+	rotation := webhook.RotateSecret{Secret: wire.Value(b.Secret), Overlap: optional(b.OverlapSeconds, wire.Duration)}
 	w, err := h.webhooks(ctx).RotateSecret(ctx, r.ID, rotation)
 	return apigen.RotateWebhookSecret200JSONResponse(h.webhookResponse(ctx, w)), err
 }

@@ -20,7 +20,7 @@ func readSettings(request apigen.WorkloadRequest, w *model.Workload, wrong *wire
 	for _, s := range model.WorkloadSettings() {
 		value := given[s.APIKey()]
 		if number, is := value.(float64); is && s.IsDuration() {
-			value = duration(number)
+			value = wire.Duration(number)
 		} else if is {
 			value = int(number)
 		}

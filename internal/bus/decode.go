@@ -24,6 +24,7 @@ type shutdownJSON struct {
 	Incarnation          string          `json:"incarnation,omitzero"`
 	Finished             bool            `json:"finished,omitzero"`
 	Transient            bool            `json:"transient,omitzero"`
+	NextRunWithin        float64         `json:"next_run_within_seconds,omitzero"`
 }
 
 // assignmentJSON is a work assignment as JSON.
@@ -107,6 +108,7 @@ func DecodeShutdown(data []byte) (model.Shutdown, error) {
 		return model.Shutdown{
 			Group: f.Group(n.Group), InstanceID: wire.Value(n.InstanceID), Incarnation: n.Incarnation,
 			Intent: wire.Value(n.Intent), Metadata: n.Metadata, Finished: n.Finished, Transient: n.Transient,
+			NextRunWithin:        wire.Duration(n.NextRunWithin),
 			InitiatedAt:          f.Time("/initiated_at", n.InitiatedAt),
 			ExpectedCompletionAt: f.Time("/expected_completion_at", n.ExpectedCompletionAt),
 			Subscriptions:        n.Subscriptions, HasSubscriptions: n.Subscriptions != nil,

@@ -25,6 +25,7 @@ func EncodeHeartbeat(h model.Heartbeat) []byte {
 		InFlightCount: valueIf(h.HasInFlight || h.InFlightCount != 0, h.InFlightCount),
 		Progress:      valueIf(h.HasProgress, h.Progress),
 		Transient:     h.Transient,
+		NextRunWithin: h.NextRunWithin.Seconds(),
 		Replacement:   h.Replacement,
 	})
 }
@@ -43,6 +44,7 @@ func EncodeShutdown(n model.Shutdown) []byte {
 		ExpectedCompletionAt: new(wire.FormatTimestamp(n.ExpectedCompletionAt)), InFlightCount: &n.InFlightCount,
 		Subscriptions: listIf(n.HasSubscriptions, n.Subscriptions), Metadata: n.Metadata,
 		Group: groupUnlessDefault(n.Group), Incarnation: n.Incarnation, Finished: n.Finished, Transient: n.Transient,
+		NextRunWithin: n.NextRunWithin.Seconds(),
 	})
 }
 

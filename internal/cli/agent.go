@@ -76,6 +76,7 @@ handed its work back, and with 4 if it cannot reach coordsvc for the workload's 
 		Example: `  coordsvc agent --server http://a:8080,http://b:8080 --group orders --instance-id "$HOSTNAME" \
     --subscriptions invoices,shipping --drain-timeout 30s -- ./worker --its-own-flag
   coordsvc agent --group orders --replacement --subscriptions invoices -- ./worker
+  coordsvc agent --group jobs --subscriptions backup --next-run-within 25h -- ./backup
   coordsvc agent --group bots --each 'bot-{0..7}' -- ./bot --shard {index}
   coordsvc agent --group pollers --each 'tenant-{..}' --every 30s -- ./poll
   coordsvc agent --group scrapers --all 'target-{..}' --list targets.json --reload HUP -- ./scraper
@@ -89,7 +90,7 @@ handed its work back, and with 4 if it cannot reach coordsvc for the workload's 
 		"comma-separated URLs of the replicas [COORDSVC_SERVER] (default "+defaultServer+")")
 	flags.StringVar(&o.Worker.Group, "group", "default", "the worker's group")
 	flags.StringVar(&o.Worker.InstanceID, "instance-id", "",
-		"the worker's id (required without --each, --all, --elect or --replacement, where it is a prefix)")
+		"the worker's id (required without --each, --all, --elect, --next-run-within or --replacement, where it is a prefix)")
 	parse.ListVar(flags, &o.Each, "each",
 		"the names that this agent offers, such as 'bot-{0..7}' or 'tenant-{..}'")
 	f.registerStepsAndList(flags)
@@ -112,6 +113,8 @@ handed its work back, and with 4 if it cannot reach coordsvc for the workload's 
 	parse.ListVar(flags, &o.Worker.Subscriptions, "subscriptions", "the program's subscriptions, comma-separated")
 	flags.BoolVar(&o.Replacement, "replacement", false,
 		"stand in for a lost worker: run only those --subscriptions that are orphans, and hand them back")
+	parse.DurationVar(flags, &o.Worker.NextRunWithin, "next-run-within", 0,
+		"run the program as a job, whose next run must begin within this time; for cron")
 	flags.StringArrayVar(&f.labels, "label", nil, "a label as KEY=VALUE; repeat for more")
 	flags.StringVar(&o.Worker.TokenFile, "token-file", "",
 		"a file with the access token, instead of ["+envToken+"]")
@@ -190,7 +193,7 @@ func (f *agentFlags) fill(s *streams, args []string) error {
 	if err := f.fillList(); err != nil {
 		return err
 	}
-	if o.Managed() || o.Once || o.Worker.Capacity != 0 { // a missing mode is reported later
+	if o.Managed() || o.Once || o.Worker.Capacity != 0 || o.Worker.NextRunWithin != 0 { // a missing mode is reported later
 		o.Worker.InstanceID = cmp.Or(o.Worker.InstanceID, client.DefaultInstanceID())
 	}
 	if o.Replacement { // duplicates with the same id would all get the work

@@ -194,6 +194,9 @@ func rolloutNote(r *rest.RolloutRecord) string {
 	} else if r.Reason != nil {
 		notes = append(notes, *r.Reason)
 	}
+	if r.LongestOverlapSeconds != nil {
+		notes = append(notes, "work ran twice for up to "+lengthText(*r.LongestOverlapSeconds))
+	}
 	if isTrue(r.Uncertain) {
 		notes = append(notes, "the times are uncertain, because the store or the bus was down")
 	}

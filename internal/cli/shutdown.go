@@ -26,7 +26,9 @@ coordsvc has stored the notification.`,
 		Example: `  # before the worker is stopped
   coordsvc shutdown --group orders --instance-id "$HOSTNAME" --drain-timeout 45s
   # after it has stopped
-  coordsvc shutdown --group orders --instance-id "$HOSTNAME" --finished`,
+  coordsvc shutdown --group orders --instance-id "$HOSTNAME" --finished
+  # after a job's successful run
+  coordsvc shutdown --group jobs --instance-id "$HOSTNAME-backup" --subscriptions backup --next-run-within 25h`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			message, err := peer.fields(cmd, s)
 			if err != nil {
@@ -40,7 +42,7 @@ coordsvc has stored the notification.`,
 				return err
 			}
 			client.print(response)
-			warnOfUnknownPeer(s, response)
+			warnOfUnknownPeer(s, response, note.nextRunWithin != 0)
 			if !wait.wait && wait.timeout != 0 {
 				s.warnf("--wait-timeout is ignored without --wait")
 			}
@@ -59,9 +61,14 @@ coordsvc has stored the notification.`,
 	return cmd
 }
 
-func warnOfUnknownPeer(s *streams, response []byte) {
+// warnOfUnknownPeer warns of a notification that had no effect. A job needs no heartbeats, but it needs a name.
+func warnOfUnknownPeer(s *streams, response []byte, ofJob bool) {
 	var reply rest.ShutdownReply
-	if json.Unmarshal(response, &reply) == nil && isTrue(reply.NeverSeen) {
+	switch {
+	case json.Unmarshal(response, &reply) != nil:
+	case ofJob && len(reply.Notification.Subscriptions) == 0:
+		s.warnf("coordsvc does not watch this job, because it has no name; add --subscriptions")
+	case !ofJob && isTrue(reply.NeverSeen):
 		s.warnf("the group %q has had no heartbeat from %q; check --group and --instance-id",
 			reply.Notification.Group, reply.Notification.InstanceID)
 	}
@@ -70,7 +77,7 @@ func warnOfUnknownPeer(s *streams, response []byte) {
 // shutdownFlags holds the flags that set the fields of the shutdown notification.
 type shutdownFlags struct {
 	intent, initiatedAt, completionAt, metadata string
-	drain                                       time.Duration
+	drain, nextRunWithin                        time.Duration
 	finished                                    bool
 }
 
@@ -85,12 +92,17 @@ func (n *shutdownFlags) register(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&n.metadata, "metadata", "",
 		`a JSON object to include in the event, such as '{"node": "n7"}'`)
 	cmd.Flags().BoolVar(&n.finished, "finished", false, "report that the worker has stopped all its work")
+	parse.DurationVar(cmd.Flags(), &n.nextRunWithin, "next-run-within", 0,
+		"report that a job's run has finished, and that the next must begin within this time")
 	cmd.MarkFlagsMutuallyExclusive("drain-timeout", "expected-completion-at")
 }
 
 func (n *shutdownFlags) fill(cmd *cobra.Command, message map[string]any) error {
 	message["intent"] = n.intent
 	switch {
+	case n.nextRunWithin != 0:
+		message["finished"] = true
+		message["next_run_within_seconds"] = n.nextRunWithin.Seconds()
 	case n.finished:
 		message["finished"] = true
 	case n.completionAt != "":

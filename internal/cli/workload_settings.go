@@ -52,7 +52,7 @@ func formatSettingValue(value any) string {
 		return strconv.FormatFloat(v, 'f', -1, 64)
 	case time.Duration:
 		return app.ShortDuration(v)
-	case *time.Duration: // only a default has this type
+	case *time.Duration, *int: // only a default has these types
 		return "null"
 	case string:
 		if !rest.WhenCutOff(v).Valid() {
@@ -119,7 +119,7 @@ func readSetting(s *model.GroupSetting, node *yaml.Node) (any, error) {
 		return decodeYAML[fileDuration](node)
 	case bool:
 		return decodeYAML[bool](node)
-	case int:
+	case *int:
 		return decodeYAML[int](node)
 	}
 	return decodeYAML[string](node)

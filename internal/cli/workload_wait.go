@@ -111,8 +111,12 @@ func (w *rolloutWait) printComplete(r *rest.Rollout, judged *rest.RolloutVersion
 	if judged.Workers == 1 {
 		serve = "worker serves"
 	}
-	w.client.printf("%s is complete: %d %s %d of %d subscriptions; the longest gap was %.1fs\n",
-		w.version, judged.Workers, serve, r.Counts.Served, r.Counts.Declared, r.LongestGapSeconds)
+	overlap := ""
+	if r.LongestOverlapSeconds != nil {
+		overlap = fmt.Sprintf(", and the longest overlap %.1fs", *r.LongestOverlapSeconds)
+	}
+	w.client.printf("%s is complete: %d %s %d of %d subscriptions; the longest gap was %.1fs%s\n",
+		w.version, judged.Workers, serve, r.Counts.Served, r.Counts.Declared, r.LongestGapSeconds, overlap)
 	if isTrue(r.Uncertain) {
 		w.client.streams.warnf("the longest gap is uncertain, because the store or the bus was down")
 	}

@@ -290,6 +290,7 @@ func TestUpdateAlarms_TheCrashOfAnIdleLastWorkerPagesDespiteDismissAfter(t *test
 	withChoosers(t, func(c *choosers) {
 		w := model.DefaultWorkload("g")
 		w.DismissAfter = w.AlertAfter
+		w.MinWorkers = new(0)
 		_, err := c.Declare(c.t.Context(), w, DeclareOptions{})
 		require.NoError(c.t, err)
 		c.finish("old")

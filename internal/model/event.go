@@ -50,14 +50,16 @@ const (
 	EventSubscriptionResumed          EventType = "subscription.resumed"
 
 	// The alarms of peers and of rollouts are in the family "subscription", which webhooks for people get by default.
-	EventSubscriptionOrphaned      EventType = "subscription.orphaned"
-	EventSubscriptionOrphanedEnded EventType = "subscription.orphaned_ended"
-	EventSubscriptionOverdue       EventType = "subscription.overdue"
-	EventSubscriptionOverdueEnded  EventType = "subscription.overdue_ended"
-	EventSubscriptionStuck         EventType = "subscription.stuck"
-	EventSubscriptionStuckEnded    EventType = "subscription.stuck_ended"
-	EventRolloutFailing            EventType = "subscription.rollout_failing"
-	EventRolloutFailingEnded       EventType = "subscription.rollout_failing_ended"
+	EventSubscriptionOrphaned          EventType = "subscription.orphaned"
+	EventSubscriptionOrphanedEnded     EventType = "subscription.orphaned_ended"
+	EventSubscriptionOverdue           EventType = "subscription.overdue"
+	EventSubscriptionOverdueEnded      EventType = "subscription.overdue_ended"
+	EventSubscriptionStuck             EventType = "subscription.stuck"
+	EventSubscriptionStuckEnded        EventType = "subscription.stuck_ended"
+	EventSubscriptionUnderstaffed      EventType = "subscription.understaffed"
+	EventSubscriptionUnderstaffedEnded EventType = "subscription.understaffed_ended"
+	EventRolloutFailing                EventType = "subscription.rollout_failing"
+	EventRolloutFailingEnded           EventType = "subscription.rollout_failing_ended"
 
 	// EventSubscriptionRewound means that a checkpoint has gone back to an older value. EventSubscriptionUnsaved means
 	// that a limit keeps a checkpoint from being stored.
@@ -150,7 +152,8 @@ type EventData struct {
 	ClaimID      string     `json:"claim_id,omitempty"`
 	FencingToken uint64     `json:"fencing_token,omitempty"`
 
-	// Subscription and Peers are set in subscription.conflict*: one subscription, and all peers that report it.
+	// Subscription and Peers are set in subscription.conflict*: one subscription, and all peers that report it. In
+	// subscription.understaffed*, Peers are the lost workers.
 	Subscription string   `json:"subscription,omitempty"`
 	Peers        []string `json:"peers,omitempty"`
 

@@ -26,9 +26,10 @@ func subscriptionEvents() []EventSpec {
 		{
 			Type: EventSubscriptionUnserved, Tone: ToneAttention, Sentence: "Alarm: {work} stayed without a worker.",
 			Meaning: "No worker has served these declared subscriptions for the workload's `alert_after`, or " +
-				"they did not start within `start_within`.",
+				"they did not start within `start_within`. `instance_id` is their former owner, if a " +
+				"silence for that worker has delayed the event.",
 			Action:  "Look `reason` up in the runbook of `CoordsvcSubscriptionsUnserved`.",
-			Keys:    "group epoch subscriptions reason",
+			Keys:    "group epoch subscriptions reason (instance_id)",
 			Reasons: "no_worker no_room gathering starting stopping failed resting awaiting_return claimed",
 			Alarm: &AlarmSpec{
 				Ended: EventSubscriptionServed, Rank: 10,
@@ -41,7 +42,7 @@ func subscriptionEvents() []EventSpec {
 			Type: EventSubscriptionServed, Tone: ToneGood, Sentence: "The alarm for {work} ended.",
 			Meaning: "The alarm has ended. `reason` is `served`, `paused` or `retired`.",
 			Action:  "Close the incident.",
-			Keys:    "group epoch subscriptions reason",
+			Keys:    "group epoch subscriptions reason (instance_id)",
 			Reasons: "served paused retired",
 		},
 		{
@@ -82,9 +83,9 @@ func subscriptionEvents() []EventSpec {
 			Type: EventSubscriptionOrphaned, Tone: ToneAttention,
 			Sentence: "Alarm: {worker} left {work} without a worker.",
 			Meaning: "These subscriptions have had no worker for longer than `alert_after`, and no workload " +
-				"declares them. `instance_id` is the former owner. A crash loop raises this alarm too, " +
-				"until a worker has run for a minute. `subscriptions` is empty if the crashing workers " +
-				"have no subscription in common.",
+				"declares them. `instance_id` is the former owner. The alarm is also raised for a " +
+				"crash loop, a worker that flaps, and a job that fails, hangs or misses a run. " +
+				"`subscriptions` is empty if the crashing workers have no subscription in common.",
 			Action: "Start or repair a worker for them, or dismiss the orphans.",
 			Keys:   "group epoch instance_id subscriptions (detail) (crash_loop)",
 			Alarm: &AlarmSpec{
@@ -142,6 +143,25 @@ func subscriptionEvents() []EventSpec {
 			Meaning: "The worker is no longer stuck.",
 			Action:  "Close the incident.",
 			Keys:    "group epoch instance_id (subscriptions)",
+		},
+		{
+			Type: EventSubscriptionUnderstaffed, Tone: ToneAttention, Sentence: "Alarm: the group had too few workers.",
+			Meaning: "The group has had fewer healthy workers with work than its `min_workers` for " +
+				"`alert_after`. The event is repeated when another worker is lost.",
+			Action: "Start more workers, or lower `min_workers`.",
+			Keys:   "group epoch reason (peers)",
+			Alarm: &AlarmSpec{
+				Ended: EventSubscriptionUnderstaffedEnded, Rank: 25,
+				Noun: NounWorker, State: "missing",
+				Resolved: "no worker is missing",
+				Advice:   "Start more workers. If fewer are enough, lower min_workers in the workload.",
+			},
+		},
+		{
+			Type: EventSubscriptionUnderstaffedEnded, Tone: ToneGood, Sentence: "The group has enough workers again.",
+			Meaning: "The group has as many workers as its `min_workers` asks for.",
+			Action:  "Close the incident.",
+			Keys:    "group epoch (peers)",
 		},
 		{
 			Type: EventRolloutFailing, Tone: ToneAttention, Sentence: "Alarm: {work} kept failing in the rollout.",

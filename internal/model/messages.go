@@ -81,6 +81,8 @@ type Heartbeat struct {
 	// Transient marks a short-lived process, such as one run of a cron job. It leaves no record and no events unless it
 	// fails.
 	Transient bool
+	// NextRunWithin is as in a Shutdown. It says that the process is a run of a job before that run has ended.
+	NextRunWithin time.Duration
 	// Replacement marks a process that stands in for a lost worker.
 	Replacement bool
 	// CanServe lists the names and ranges that the worker is able to run, and asks the service to assign work. It is
@@ -147,6 +149,8 @@ type Shutdown struct {
 	Finished bool
 	// Transient is as in a Heartbeat.
 	Transient bool
+	// NextRunWithin is set in the last notification of a job's run. It is how soon the next run must begin.
+	NextRunWithin time.Duration
 	// GroupOmitted is true if Group is the default only because an HTTP request named none.
 	GroupOmitted bool
 	// OnBehalf is true if the service created the notification from a cloud provider's termination notice. The process

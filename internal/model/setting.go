@@ -64,15 +64,15 @@ type (
 	}
 )
 
-// Value returns the setting's value in a workload: a time.Duration, an int, a bool, a string, or a *time.Duration that
-// is nil if the service's value applies.
+// Value returns the setting's value in a workload: a time.Duration, a bool, a string, or a *time.Duration or *int that
+// is nil if it is not set.
 func (s *GroupSetting) Value(w *Workload) any {
 	switch field := s.Field(w).(type) {
 	case *time.Duration:
 		return *field
 	case **time.Duration:
 		return *field
-	case *int:
+	case **int:
 		return *field
 	case *bool:
 		return *field
@@ -91,10 +91,12 @@ func (s *GroupSetting) Value(w *Workload) any {
 	panic("the table has a field of an unknown type: " + s.Key)
 }
 
-// IsUnset reports whether a workload leaves the setting to the service's configuration.
+// IsUnset reports whether a workload has no value for an optional setting.
 func (s *GroupSetting) IsUnset(w *Workload) bool {
 	switch field := s.Field(w).(type) {
 	case **time.Duration:
+		return *field == nil
+	case **int:
 		return *field == nil
 	case **bool:
 		return *field == nil
@@ -102,8 +104,8 @@ func (s *GroupSetting) IsUnset(w *Workload) bool {
 	return false
 }
 
-// Set stores a value of the type that Value returns, or a time.Duration for any duration. It returns what is wrong with
-// a word that is none of the choices, and otherwise "".
+// Set stores a value of the type that Value returns, but without a pointer. It returns what is wrong with a
+// word that is none of the choices, and otherwise "".
 func (s *GroupSetting) Set(w *Workload, value any) (problem string) {
 	duration, _ := value.(time.Duration)
 	count, _ := value.(int)
@@ -114,8 +116,8 @@ func (s *GroupSetting) Set(w *Workload, value any) (problem string) {
 		*field = duration
 	case **time.Duration:
 		*field = &duration
-	case *int:
-		*field = count
+	case **int:
+		*field = &count
 	case *bool:
 		*field = on
 	case **bool:
@@ -174,7 +176,7 @@ func (s *GroupSetting) problemIn(w *Workload) string {
 		}
 		return fmt.Sprintf("must be from %.0f to %.0f seconds", s.Least.Seconds(), s.Most.Seconds())
 	}
-	if n, is := s.Value(w).(int); is && (n < 0 || n > s.MostCount) {
+	if n, _ := s.Value(w).(*int); n != nil && (*n < 0 || *n > s.MostCount) {
 		return fmt.Sprintf("must be from 0 to %d", s.MostCount)
 	}
 	if text, is := s.Value(w).(string); is && s.problem != nil {

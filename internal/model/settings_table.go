@@ -7,6 +7,9 @@ import (
 
 const day = 24 * time.Hour
 
+// MaxJobPeriod allows for a monthly job.
+const MaxJobPeriod = 40 * day
+
 // MinTeamTimeout keeps a team from flooding the service with heartbeats.
 const MinTeamTimeout = 5 * time.Second
 
@@ -15,7 +18,7 @@ func groupSettings() []GroupSetting {
 	return []GroupSetting{
 		{
 			Key: "alert_after", Help: "how long a subscription may go without a worker before its alarm",
-			Field: func(w *Workload) any { return &w.AlertAfter }, Range: Range{Least: time.Second, Most: day},
+			Field: func(w *Workload) any { return &w.AlertAfter }, Range: Range{Least: time.Second, Most: MaxJobPeriod},
 		},
 		{
 			Key: "start_within", Help: "how long a start may take", OnlyPlaced: true,
@@ -37,6 +40,10 @@ func groupSettings() []GroupSetting {
 		{
 			Key: "dismiss_after", Help: "how long an undeclared orphan stays open; 0s: until it is resolved",
 			Field: func(w *Workload) any { return &w.DismissAfter }, Range: Range{Most: 30 * day, CanBeOff: true},
+		},
+		{
+			Key: "min_workers", Help: "how many workers the group needs; 0: it scales to zero",
+			Field: func(w *Workload) any { return &w.MinWorkers }, Range: Range{MostCount: 1_000_000},
 		},
 		{
 			Key: "shared_subscriptions", Help: "true: several workers may report one subscription, as of one queue",

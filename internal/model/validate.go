@@ -80,6 +80,7 @@ func (l Limits) CheckHeartbeat(h *Heartbeat) error {
 			wrong.Add("/replacement", "is set together with can_serve; coordsvc moves placed work by itself")
 		}
 	}
+	checkNextRun(&wrong, h.NextRunWithin)
 	checkWork(&wrong, h.Work)
 	checkLoads(&wrong, h.Loads)
 	return wrong.Err()
@@ -143,6 +144,13 @@ func (l Limits) checkShutdownFields(wrong *FieldErrors, n *Shutdown) {
 		wrong.Add("/metadata", fmt.Sprintf("has %d bytes; at most %d are kept", len(n.Metadata), l.MetadataBytes))
 	}
 	l.checkIncarnation(wrong, n.Incarnation)
+	checkNextRun(wrong, n.NextRunWithin)
+}
+
+func checkNextRun(wrong *FieldErrors, within time.Duration) {
+	if within != 0 && (within < time.Second || within > MaxJobPeriod) {
+		wrong.Add("/next_run_within_seconds", fmt.Sprintf("must be from 1 second to %d days", MaxJobPeriod/day))
+	}
 }
 
 func (l Limits) checkDrainWindow(wrong *FieldErrors, n *Shutdown) {

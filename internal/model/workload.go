@@ -30,6 +30,8 @@ type Workload struct {
 	// DismissAfter is how long an undeclared orphan may go without a worker before it is dismissed automatically. 0
 	// means never.
 	DismissAfter time.Duration `json:"dismiss_after_ns,omitempty"`
+	// MinWorkers is how many workers the group needs, or nil. 0 says that it may be left without any work.
+	MinWorkers *int `json:"min_workers,omitempty"`
 	// WatchOnly turns placement off.
 	WatchOnly bool `json:"watch_only,omitempty"`
 	// StopWhenCutOff is true if a worker stops by itself when its heartbeats get no response. Its successor then waits
@@ -43,6 +45,9 @@ type Workload struct {
 func DefaultWorkload(group string) Workload {
 	return Workload{Group: group, AlertAfter: 30 * time.Second, StartWithin: 5 * time.Minute}
 }
+
+// ScalesToZero reports whether the group may be left without any work.
+func (w Workload) ScalesToZero() bool { return w.MinWorkers != nil && *w.MinWorkers == 0 }
 
 // Phase is the stage of a subscription's ownership: free, starting, serving or stopping.
 type Phase string

@@ -50,8 +50,13 @@ func (rd *Reader) rolloutRecords(v *state.State, group string, now time.Time) (r
 			record := rolloutRecordOf(v, r, now)
 			// The gaps of a watched rollout are stored only when it ends, so compute them now.
 			if record.Watched && r.End == "" {
-				record.Log.Gaps = rd.gaps.get(v, r, now)
-				record.LongestGap = state.LongestGap(record.Log.Gaps)
+				handovers := rd.gaps.get(v, r, now)
+				record.Log.Gaps = handovers.Gaps
+				record.LongestGap = state.LongestGap(handovers.Gaps)
+				record.LongestOverlap = handovers.LongestOverlap
+			}
+			if rd.rules.Settings(v, group).Shared {
+				record.LongestOverlap = 0
 			}
 			records = append(records, record)
 		}
@@ -122,13 +127,13 @@ type gapCache struct {
 type cachedGaps struct {
 	rollout uint64
 	until   time.Time
-	gaps    []state.WorkGap
+	gaps    peers.Handovers
 }
 
-func (c *gapCache) get(v *state.State, r *state.Rollout, now time.Time) []state.WorkGap {
+func (c *gapCache) get(v *state.State, r *state.Rollout, now time.Time) peers.Handovers {
 	const largeGroup, keptFor = 2000, 10 * time.Second
 	if v.Tally(r.Group).Total()+v.Peers.CountIn(r.Group) < largeGroup {
-		return peers.Gaps(v, r.Group, r.BeganAt, now)
+		return peers.HandoversSince(v, r.Group, r.BeganAt, now)
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -137,7 +142,7 @@ func (c *gapCache) get(v *state.State, r *state.Rollout, now time.Time) []state.
 	}
 	maps.DeleteFunc(c.byGroup, func(_ string, kept cachedGaps) bool { return !now.Before(kept.until) })
 	if kept, found := c.byGroup[r.Group]; !found || kept.rollout != r.Number {
-		c.byGroup[r.Group] = cachedGaps{r.Number, now.Add(keptFor), peers.Gaps(v, r.Group, r.BeganAt, now)}
+		c.byGroup[r.Group] = cachedGaps{r.Number, now.Add(keptFor), peers.HandoversSince(v, r.Group, r.BeganAt, now)}
 	}
 	return c.byGroup[r.Group].gaps
 }

@@ -42,7 +42,7 @@ type SubscriptionQuery struct {
 func (rd *Reader) Subscription(k model.SubscriptionKey) (Subscription, error) {
 	v := rd.view()
 	sub := rd.describeSubscription(v, k)
-	if sub.Serving+sub.Other == 0 {
+	if sub.Serving+sub.Other == 0 && v.Jobs.Of(k.Group, k.Subscription) == nil {
 		return sub, model.NotFound("subscription", k.Group+"/"+k.Subscription)
 	}
 	return sub, nil
@@ -89,6 +89,10 @@ func (rd *Reader) Subscriptions(q SubscriptionQuery) (model.List[Subscription], 
 		}
 		for _, x := range v.Placements.Select(q.Group, state.Unserved, state.Missing, state.Paused).First(MaxExamined) {
 			k := model.SubscriptionKey{Group: x.Group, Subscription: x.Subscription}
+			byKey[state.Name(k.Group, ranges.SortKey(k.Subscription))] = k
+		}
+		for _, job := range v.Jobs.In(q.Group).First(MaxExamined) { // the record of its last run may be gone
+			k := model.SubscriptionKey{Group: job.Group, Subscription: job.Subscription}
 			byKey[state.Name(k.Group, ranges.SortKey(k.Subscription))] = k
 		}
 		list.of = state.Sorted(byKey)

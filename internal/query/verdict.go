@@ -20,6 +20,8 @@ type RolloutReport struct {
 	Versions []VersionReport
 	// LongestGap is the longest time for which a subscription did not run since that version began, open gaps included.
 	LongestGap time.Duration
+	// LongestOverlap is as in a state.Rollout, and 0 for shared subscriptions.
+	LongestOverlap time.Duration
 	// Uncertain is true if heartbeats could not arrive for a part of the rollout, so that its times may be wrong.
 	Uncertain bool
 	Counts    Counts
@@ -45,7 +47,9 @@ func (rd *Reader) JudgeRollout(group, version string) (RolloutReport, error) {
 	now := rd.now()
 	report := rd.baseReport(v, group, version, now)
 	if report.Watched {
-		report.LongestGap = state.LongestGap(peers.Gaps(v, group, report.began(now), now))
+		handovers := peers.HandoversSince(v, group, report.began(now), now)
+		report.LongestGap = state.LongestGap(handovers.Gaps)
+		report.LongestOverlap = handovers.LongestOverlap
 	}
 	for _, x := range v.Placements.All(group) {
 		report.LongestGap = max(report.LongestGap, longestGap(v, x, report.began(now), now))
@@ -56,8 +60,12 @@ func (rd *Reader) JudgeRollout(group, version string) (RolloutReport, error) {
 			report.Number = max(report.Number, r.Number)
 			// Use the rollout's record too, because its first workers may have been replaced since.
 			report.LongestGap = max(report.LongestGap, r.LongestGap)
+			report.LongestOverlap = max(report.LongestOverlap, r.LongestOverlap)
 			report.Uncertain = r.Uncertain
 		}
+	}
+	if rd.rules.Settings(v, group).Shared {
+		report.LongestOverlap = 0
 	}
 	counts := badRunsByVersion(v, group, now.Add(-time.Hour))
 	for i := range report.Versions {

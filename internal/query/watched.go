@@ -104,7 +104,7 @@ func (rd *Reader) describeAny(v *state.State, now time.Time, k model.Subscriptio
 	p.Subscription = k.Subscription
 	p.Phase = model.PhaseFree
 	p.Since = cmp.Or(p.Status.Since, now)
-	if p.Status.State == health.Waiting {
+	if row := v.Row(k.Group, k.Subscription); p.Status.State == health.Waiting || row == state.RowUnserved {
 		p.DownSince = p.Since
 		p.Unserved = p.Status.NeedsPerson
 	}

@@ -52,9 +52,9 @@ func TestUpdateCrashes_CountsUnderNewIDs(t *testing.T) {
 			"1m15s subscription.orphaned task-2 [s]", "3m0s subscription.orphaned_ended task-2 [s]",
 		}},
 		"just within a minute": {59 * time.Second, 3 * time.Minute, nil, []string{
-			"3m12s subscription.orphaned task-2 [s]", "3m57s subscription.orphaned_ended task-2 [s]",
+			"3m12s subscription.orphaned task-2 [s]", "4m53s subscription.orphaned_ended task-2 [s]",
 		}},
-		"after a minute":   {61 * time.Second, time.Hour, nil, nil},
+		"after a minute":   {70 * time.Second, time.Hour, nil, []string{"3m45s subscription.orphaned task-2 [s]"}},
 		"a brief loop":     {5 * time.Second, 30 * time.Second, nil, nil},
 		"every second job": {20 * time.Second, time.Hour, func(n time.Duration) bool { return n%2 == 0 }, nil},
 	} {

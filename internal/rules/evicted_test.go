@@ -28,7 +28,7 @@ func TestForgetDeparted_NoEvictionEndsAnAlarm(t *testing.T) {
 		}},
 	} {
 		w := newCrew(t)
-		w.declare(func(w *model.Workload) { w.DismissAfter = c.dismissAfter })
+		w.declare(func(w *model.Workload) { scalesToZero(w, c.dismissAfter) })
 		w.lost("a", "s")
 		w.waits(timeout + 1)
 		w.waits(2 * time.Minute)

@@ -38,6 +38,9 @@ func tallyOfRows(s *state.State) (tally state.Tally) {
 	for _, x := range s.Placements.All() {
 		names[model.SubscriptionKey{Group: x.Group, Subscription: x.Subscription}] = true
 	}
+	for _, job := range s.Jobs.All() {
+		names[model.SubscriptionKey{Group: job.Group, Subscription: job.Subscription}] = true
+	}
 	for _, k := range s.Peers.Subscriptions("").From("") {
 		names[k] = true
 	}

@@ -15,11 +15,16 @@ import (
 
 const staleAt = timeout + 1
 
+func scalesToZero(w *model.Workload, dismissAfter time.Duration) {
+	w.DismissAfter = dismissAfter
+	w.MinWorkers = new(0)
+}
+
 // withDismissAfter returns a group whose workers a and b have each named a subscription after themselves.
 func withDismissAfter(t *testing.T, after time.Duration) *crew {
 	t.Helper()
 	c := newCrew(t)
-	c.declare(func(w *model.Workload) { w.DismissAfter = after })
+	c.declare(func(w *model.Workload) { scalesToZero(w, after) })
 	c.beats(0, "a", 0, "cache-a")
 	c.beats(0, "b", 0, "cache-b")
 	return c

@@ -42,6 +42,7 @@ func (r *Rules) Reconcile(d *state.Draft) {
 		// First, apply the consequences of recent changes.
 		r.reconcilePeers,
 		r.Peers().ReconcileOrphans,
+		r.Peers().UpdateJobs,
 		takeover.ReconcileClaims,
 		takeover.WithdrawUnwanted,
 		r.Takeover().ExpireClaims,
@@ -54,6 +55,7 @@ func (r *Rules) Reconcile(d *state.Draft) {
 		r.Peers().AnnounceConflicts,
 		r.Peers().EndSteadyStreaks,
 		r.Peers().UpdateRollouts,
+		peers.UpdateStaffing,
 		peers.RaiseDueAlarms,
 		placement.AnnounceCheckpointAlarms,
 		notify.AnnounceBrokenWebhooks,

@@ -62,7 +62,7 @@ func TestDismissalOf_EndsOnlyUndeclaredOrphansAndTheirAlarm(t *testing.T) {
 	orphanOf := func(sub string) *state.Orphan {
 		return c.draft.Peers.LookUp(model.DefaultGroup, "a").Episode.Find(sub)
 	}
-	c.beats(stopped+time.Hour-1, "other", 0)
+	c.beats(stopped+time.Hour-1, "other", 0, "more")
 	assert.Equal(t, model.OrphanOpen, orphanOf("own").State)
 	c.status(stopped+time.Hour, "a")
 	assert.Equal(t, model.ResolvedDismissed, orphanOf("own").Resolution)
@@ -82,7 +82,7 @@ func TestDismissalOf_NamesThatNeverReturnLeaveNothing(t *testing.T) {
 	assert.False(t, health.OrphansPileUp(&c.draft.State, model.DefaultGroup), "all workers are down")
 	c.beats(10*time.Minute, "new", 0)
 	assert.Contains(t, health.OfGroup(&c.draft.State, c.now, model.DefaultGroup).Problems[0].Cause, "dismiss_after")
-	c.declare(func(w *model.Workload) { w.DismissAfter = time.Minute })
+	c.declare(func(w *model.Workload) { scalesToZero(w, time.Minute) })
 	c.leaves(10*time.Minute, "new", 0)
 	c.status(48*time.Hour, "new")
 	assert.Zero(t, c.draft.PeerAlarms.Len())
@@ -175,10 +175,10 @@ func TestUpdateAlarms_ACrashLoopCountsAsOrphanedUntilAProcessLasts(t *testing.T)
 		"a loop": {5 * time.Second, 2 * time.Minute, false, []string{
 			"35s subscription.orphaned a [s]", "3m0s subscription.orphaned_ended a [s]",
 		}},
-		"a brief loop":     {time.Second, 20 * time.Second, false, nil},
-		"two crashes":      {40 * time.Second, 80 * time.Second, false, nil},
-		"rare crashes":     {time.Minute, time.Hour, false, nil},
-		"orderly restarts": {5 * time.Second, time.Hour, true, nil},
+		"a brief loop":        {time.Second, 20 * time.Second, false, nil},
+		"two crashes":         {40 * time.Second, 80 * time.Second, false, nil},
+		"a crash each minute": {time.Minute, time.Hour, false, []string{"3m0s subscription.orphaned a [s]"}},
+		"orderly restarts":    {5 * time.Second, time.Hour, true, nil},
 	} {
 		w := newWorld(t, start, timeout)
 		var got []string

@@ -22,6 +22,12 @@ func (d *Draft) Shifts(by time.Duration) (shifts []Shift) {
 	for name := range d.Crashes.All() {
 		shifts = append(shifts, func(d *Draft) { shiftRecord(d, &d.Crashes.Table, name, by) })
 	}
+	for name := range d.Jobs.All() {
+		shifts = append(shifts, func(d *Draft) { shiftRecord(d, &d.Jobs.Table, name, by) })
+	}
+	for group := range d.Staffings.All() {
+		shifts = append(shifts, func(d *Draft) { shiftRecord(d, &d.Staffings.Table, group, by) })
+	}
 	for group := range d.Fleets.All() {
 		shifts = append(shifts, func(d *Draft) { shiftRecord(d, &d.Fleets.Table, group, by) })
 	}

@@ -53,6 +53,8 @@
 //	secret/earlier/     such a value, after a later loss with the same cause
 //	secret/peer-alarm/  an alarm about a peer's orphans, or about a stuck or overdue peer
 //	secret/crashes/     the successive crashes of a subscription whose workers choose it
+//	secret/job/         a subscription whose workers say when their next run is due
+//	secret/staffing/    since when a group has had too few workers, or no work
 //	secret/watched-runs/      the runs of such workers that ended in one entry
 //	secret/watched-rollout/   a rollout of such workers
 //	secret/watched-versions/  the versions that they run in a group, or ran last

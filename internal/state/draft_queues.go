@@ -18,6 +18,9 @@ type dirty struct {
 	// dirtyAlarms names the peers whose alarms must be updated because a crash loop has changed. It is a set, because
 	// one worker may be part of a thousand loops.
 	dirtyAlarms tree.Set
+	// dirtyJobs and dismissedJobs name the jobs to evaluate and to delete, and dirtyStaffing the groups whose workers
+	// must be counted.
+	dirtyJobs, dismissedJobs, dirtyStaffing tree.Set
 	// dirtyClaims names the claims that the rules must check again, because a related record has changed.
 	dirtyClaims tree.Set
 	// dirtyAssigned names the assigned subscriptions whose orphans have been dismissed or removed.
@@ -171,6 +174,13 @@ func (d *Draft) EnqueueAll() {
 	}
 	d.enqueueAlarmedPeers()
 	d.enqueueWatchedGroups()
+	d.enqueueJobsIn()
+	for group := range d.Workloads.All() {
+		d.enqueueStaffing(group)
+	}
+	for group := range d.Staffings.All() {
+		d.enqueueStaffing(group)
+	}
 	d.enqueueAlarmedCheckpoints()
 	restored := d.Terms.FollowsRestore()
 	for name, p := range d.Peers.All() {

@@ -34,4 +34,12 @@ func (s *State) registerFeatures() {
 		Effect: "It takes them for ordinary workers, so they never hand their work back.",
 		Remedy: "Start the ordinary workers, or drain the replacements.",
 	}, func(p *Peer) bool { return len(p.runsAsReplacement()) > 0 })
+	addFeature(&s.Jobs.Table, Feature{
+		Name: "jobs", Since: Later, Effect: "It pages after each good run, and notices no missed one until then.",
+		Remedy: "Set alert_after above the period of each job.",
+	}, func(*Job) bool { return true })
+	addFeature(&s.Workloads.Table, Feature{
+		Name: "min_workers", Since: Later, Effect: "It raises no alarm for a group with too few workers.",
+		Remedy: "Remove min_workers from the workloads, and count their workers in your monitoring.",
+	}, func(w *Workload) bool { return w.MinWorkers != nil && !w.ScalesToZero() })
 }

@@ -5,7 +5,8 @@ import (
 )
 
 func (s *State) indexGroup(group string) {
-	if s.Peers.CountIn(group)+s.Placements.CountIn(group, "") == 0 {
+	if s.Peers.CountIn(group)+s.Placements.CountIn(group, "")+s.Jobs.CountIn(group) == 0 &&
+		s.Staffings.Get(group) == nil {
 		s.groups.Delete(group)
 	} else if !s.groups.Contains(group) {
 		s.groups.Insert(group)

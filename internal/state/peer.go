@@ -85,6 +85,8 @@ type Peer struct {
 	// Transient is true if the peer is a single run of a short-lived job, and nothing has gone wrong with it. See
 	// rules/peers/transient.go.
 	Transient bool `json:"transient,omitempty"`
+	// NextRunWithin is set if the peer's heartbeats say that it is a run of a job.
+	NextRunWithin time.Duration `json:"next_run_within_ns,omitempty"`
 	// Replacement is set if the process stands in for a lost worker. It stays after the process has ended.
 	Replacement *Replacement `json:"replacement,omitempty"`
 
@@ -107,6 +109,9 @@ type Peer struct {
 
 	// RecoveryTimes has the last three times at which the peer went from stale to healthy, the newest last.
 	RecoveryTimes []time.Time `json:"swings,omitempty"`
+	// Outages has how long the peer's work had no worker before each of those recoveries. While the peer flaps, the
+	// first includes the earlier ones.
+	Outages []time.Duration `json:"outages_ns,omitempty"`
 	// Flapping is true from the third recovery within ten minutes until ten minutes pass without one.
 	Flapping bool `json:"flapping,omitempty"`
 	// DelayCount is how often orphan.detected was postponed for this peer since it began to flap.
@@ -188,6 +193,8 @@ type Drain struct {
 	StoppedAt time.Time `json:"stopped_at,omitzero"`
 	// ResumedAt is when it last reported work again after StoppedAt, as when a deploy is called off.
 	ResumedAt time.Time `json:"resumed_at,omitzero"`
+	// Job is set once a notification has ended a run of a job.
+	Job *JobEnd `json:"job,omitempty"`
 }
 
 // Stuck records that the progress counter in a peer's heartbeats has stopped growing. It has the counter's value, and
@@ -211,6 +218,14 @@ func (p *Peer) KnownLastSeen() time.Time {
 		return time.Time{}
 	}
 	return p.LastSeen
+}
+
+// Downtime returns the sum of Outages.
+func (p *Peer) Downtime() (sum time.Duration) {
+	for _, outage := range p.Outages {
+		sum += outage
+	}
+	return sum
 }
 
 // Gone reports whether the peer is draining, terminated or stale. Its subscriptions then need another owner.

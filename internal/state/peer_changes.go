@@ -38,6 +38,13 @@ func (d *Draft) replacePeer(name string, p *Peer) {
 	}
 	d.enqueuePlacements(name, old, p, slices.Concat(changed, orphaned, dropped), reportOnly)
 	group := cmp.Or(p, old).Group
+	d.enqueueStaffing(group)
+	if d.Jobs.CountIn(group) > 0 {
+		d.enqueueKnownJobs(group, slices.Concat(changed, orphaned, dropped)...)
+	}
+	if p.IsJobRun() {
+		d.EnqueueJobs(p, p.served())
+	}
 	if old.episodeRef().Episode != nil || p.episodeRef().Episode != nil || cmp.Or(p, old).IsReplacement() {
 		d.takeoverGroups = append(d.takeoverGroups, group)
 	}

@@ -11,9 +11,13 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state/table"
 )
 
-// SteadyAfter is how long a watched worker's process must keep sending heartbeats to count as stable, which ends a
-// streak of crashes.
-const SteadyAfter = time.Minute
+const (
+	// SteadyAfter is the least time for which a watched worker must keep sending heartbeats to count as stable.
+	SteadyAfter = time.Minute
+	// SuspectWithin is how long after its start a process counts as crashed if it vanishes. Kubernetes resets the
+	// delay of a container's restart after the same time.
+	SuspectWithin = 10 * time.Minute
+)
 
 // Crash is the end of a process that sent no shutdown notification, or that announced a failure.
 type Crash struct {
@@ -44,8 +48,17 @@ type ProcessEnd struct {
 	Crash
 
 	How ExitKind
-	// ShortLived is true for a crash within SteadyAfter of the start.
-	ShortLived bool
+	// Lasted is how long the process may have lived. Announced is true if it has reported a failure.
+	Lasted    time.Duration
+	Announced bool
+}
+
+// IsShortLived reports whether the process has crashed within SteadyAfter of its start.
+func (e *ProcessEnd) IsShortLived() bool { return e.How == Crashed && e.Lasted < SteadyAfter }
+
+// CountsInStreak reports whether the end is a crash that may repeat itself, unlike the loss of a machine.
+func (e *ProcessEnd) CountsInStreak() bool {
+	return e != nil && e.How == Crashed && (e.Announced || e.Lasted < SuspectWithin)
 }
 
 // AnnouncedFailure reports whether a worker has announced that it leaves because of a failure.
@@ -57,8 +70,8 @@ func (p *Peer) AnnouncedFailure() bool {
 // subscription can have this name, because it contains a control character.
 const AnyWork = "\tany"
 
-// CrashStreak counts the successive crashes of a subscription's short-lived workers, under any ids. The table of its
-// transitions is in rules/peers/crash_loop.go.
+// CrashStreak counts the successive crashes of a subscription's workers, under any ids. The table of its transitions
+// is in rules/peers/crash_loop.go.
 type CrashStreak struct {
 	Group        string `json:"group"`
 	Subscription string `json:"subscription"`
@@ -67,6 +80,15 @@ type CrashStreak struct {
 	// Since is the end of the first crashed process.
 	Since time.Time `json:"since"`
 	Last  Crash     `json:"last"`
+	// Doubtful is true while Last may have been killed by a deploy. Withdrawn is true once it no longer counts.
+	Doubtful  bool `json:"doubtful,omitempty"`
+	Withdrawn bool `json:"withdrawn,omitempty"`
+	// LongestRun is the life of the longest crashed process of Last's version, without the streak's first if there are
+	// more.
+	LongestRun time.Duration `json:"longest_run_ns,omitempty"`
+	// Outlasted is true once a worker of Last's version has lasted for SteadyAfter. Unless the streak is a crash loop,
+	// it then holds no rollout back.
+	Outlasted bool `json:"outlasted,omitempty"`
 	// AlarmID is the instance id in the streak's alarm, or "" until the streak is a crash loop. It does not change,
 	// because receivers pair the beginning and the end of an alarm by it.
 	AlarmID string `json:"alarm_id,omitempty"`
@@ -90,6 +112,12 @@ func (c *CrashStreak) IsOpen() bool { return c != nil && c.Count > 0 }
 
 // IsLoop reports whether the streak has become a crash loop. The receiver may be nil.
 func (c *CrashStreak) IsLoop() bool { return c != nil && c.AlarmID != "" }
+
+// EndsAfter returns how long a worker of the crashed version must last to end the streak. The limit keeps an alarm from
+// staying open for hours after the repair.
+func (c *CrashStreak) EndsAfter(alertAfter time.Duration) time.Duration {
+	return min(max(2*c.LongestRun, SteadyAfter), max(2*SuspectWithin, alertAfter))
+}
 
 // InterruptsWork reports whether this is a crash loop, and no other worker covers the subscription.
 func (c *CrashStreak) InterruptsWork() bool { return c.IsLoop() && !c.Covered }
@@ -115,7 +143,9 @@ func (c *CrashStreak) Sentence() string {
 // versionKeys generates the index key that sorts a version's streaks by severity: crash loops first, then other open
 // streaks. Within each class, the AnyWork streak comes last.
 func (c *CrashStreak) versionKeys(keys *table.Keys) {
-	keys.Add(c.Group, c.Last.Version, flags(!c.IsLoop(), !c.IsOpen(), c.Subscription == AnyWork))
+	if c.IsLoop() || !c.Outlasted {
+		keys.Add(c.Group, c.Last.Version, flags(!c.IsLoop(), !c.IsOpen(), c.Subscription == AnyWork))
+	}
 }
 
 // CrashStreaks is the table of crash streaks, keyed by group and subscription.
@@ -170,7 +200,7 @@ func (t *CrashStreaks) LoopsOnVersion(group, version string) List[*CrashStreak] 
 }
 
 // WorstOnVersion returns the most severe streak whose last crash was on the given version, or nil. It prefers a crash
-// loop.
+// loop, and ignores any other streak that is Outlasted.
 func (t *CrashStreaks) WorstOnVersion(group, version string) *CrashStreak {
 	key, found := t.Span(t.byVersion, group, version).First("")
 	if !found {
@@ -182,13 +212,7 @@ func (t *CrashStreaks) WorstOnVersion(group, version string) *CrashStreak {
 
 // LoopsWithAlarmID yields the crash loops whose alarm was raised under the given instance id.
 func (t *CrashStreaks) LoopsWithAlarmID(group, id string) iter.Seq[*CrashStreak] {
-	return func(yield func(*CrashStreak) bool) {
-		for name := range t.KeysUnder(t.byAlarm, group, id) {
-			if !yield(t.Get(name)) {
-				return
-			}
-		}
-	}
+	return recordsUnder(&t.Table, t.byAlarm, group, id)
 }
 
 // Due yields the streaks whose Due time has passed.

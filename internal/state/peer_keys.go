@@ -165,6 +165,9 @@ func (p *Peer) countConditions(keys *table.Keys) {
 	if p.hasDismissed() {
 		keys.Count(1, p.Group, dismissed)
 	}
+	if p.IsStaff() {
+		keys.Count(1, p.Group, staff)
+	}
 	if p.OverBus && p.Status == model.StatusHealthy {
 		keys.Count(1, p.Group, overBus)
 	}
@@ -208,6 +211,7 @@ const (
 	choosing     = "choosing"
 	overBus      = "over bus"
 	replacing    = "replacing"
+	staff        = "staff"
 )
 
 // The names of the counters in Peers.workerCounts.

@@ -83,7 +83,7 @@ func (t *Peers) Orphaned(group string) int { return t.Counter(t.conditionCounts,
 
 // UsesClaims reports whether a group has, or recently had, peers that choose their own subscriptions.
 func (s *State) UsesClaims(group string) bool {
-	return s.Peers.countWatchedPeers(group) > 0 || s.Workloads.Of(group).WatchOnly
+	return s.Peers.countWatchedPeers(group)+s.Jobs.CountIn(group) > 0 || s.Workloads.Of(group).WatchOnly
 }
 
 // ServedBy yields the names of the healthy peers that serve a subscription.

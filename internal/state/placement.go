@@ -152,6 +152,8 @@ type Alarm struct {
 	// Unserved is true if subscription.unserved has been emitted, and no subscription.served has followed yet. While it
 	// is true, DownSince is not zero.
 	Unserved bool `json:"unserved,omitempty"`
+	// SilencedOwner is the former owner, if a silence for that worker has delayed subscription.unserved.
+	SilencedOwner string `json:"silenced_owner,omitempty"`
 	// ProgressToken is the fencing token of the newest run that has made progress during a failure streak.
 	ProgressToken uint64 `json:"progress_token,omitempty"`
 }

@@ -192,6 +192,8 @@ func (d *Draft) PutPlacement(name string, x *Placement) {
 	}
 	put(d, &d.Placements.Table, name, x)
 	group := cmp.Or(x, old).Group
+	d.enqueueKnownJobs(group, cmp.Or(x, old).Subscription)
+	d.enqueueStaffing(group)
 	d.enqueueHandover(name, x)
 	d.dirtyBalance.Insert(group)
 	if d.Claims.Get(name).Active() {

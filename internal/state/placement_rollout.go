@@ -43,6 +43,8 @@ type Rollout struct {
 	Moves int `json:"moves,omitempty"`
 	// LongestGap is the longest time for which a subscription did not run, until a start in this rollout.
 	LongestGap time.Duration `json:"longest_gap_ns,omitempty"`
+	// LongestOverlap is the longest time for which two watched workers ran one subscription.
+	LongestOverlap time.Duration `json:"longest_overlap_ns,omitempty"`
 
 	// The remaining fields are set only for a rollout of watched workers. See rules/peers/rollout.go.
 

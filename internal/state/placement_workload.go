@@ -86,6 +86,8 @@ func (d *Draft) PutWorkload(group string, w *Workload) {
 	}
 	d.redeclared = append(d.redeclared, group)
 	d.enqueueAlarmedPeers(group)
+	d.enqueueJobsIn(group)
+	d.enqueueStaffing(group)
 }
 
 // ChangedOverrides returns the groups whose workloads have changed a setting of model.Overrides in this entry.

@@ -13,7 +13,7 @@ import (
 
 // Each subscription of a group has one Row, which says whether it runs, for placed and watched work alike. A declared
 // or offered subscription gets it from its Placement. Any other subscription has a Row while a watched worker runs it,
-// has dropped it, or has orphaned it. Rows are derived from those records, and are not stored.
+// has dropped it, or has orphaned it, and while it is a job's. Rows are derived from those records, and are not stored.
 
 // Row is the condition of a subscription in lists and counts, such as running or without a worker.
 type Row int
@@ -34,6 +34,8 @@ const (
 	// is RowUnserved.
 	RowCrashLoop
 	RowPaused
+	// RowIdle means that the subscription belongs to a job that is between two runs.
+	RowIdle
 	rowKinds
 )
 
@@ -57,8 +59,8 @@ func (t Tally) Plus(other Tally) Tally {
 }
 
 // Working counts the subscriptions whose work is getting done: those that run without a stall or a crash loop, even on
-// a worker that is shutting down.
-func (t Tally) Working() int { return t[RowRunning] + t[RowHandingOver] }
+// a worker that is shutting down, and those of idle jobs.
+func (t Tally) Working() int { return t[RowRunning] + t[RowHandingOver] + t[RowIdle] }
 
 // Missing counts the subscriptions without a worker, whether or not their alarm has been raised.
 func (t Tally) Missing() int { return t[RowWithoutWorker] + t[RowUnserved] }
@@ -133,7 +135,9 @@ func (s *State) undeclaredRow(group, sub string) Row {
 	switch {
 	case s.Peers.HasWatchedRunner(group, sub):
 		return s.runningRow(group, sub)
-	case !s.Peers.hasWatchedRelation(group, sub, watchedLeft):
+	case s.Jobs.Of(group, sub).IsIdle():
+		return RowIdle
+	case !s.Peers.hasWatchedRelation(group, sub, watchedLeft) && s.Jobs.Of(group, sub) == nil:
 		return NoRow
 	case s.PeerAlarms.IsOrphaned(group, sub):
 		return RowUnserved
@@ -146,6 +150,8 @@ func (s *State) runningRow(group, sub string) Row {
 	switch {
 	case s.Stalls.Any(group, sub):
 		return RowStalled
+	case s.Jobs.Of(group, sub).IsIdle():
+		return RowIdle
 	case !s.Peers.HasWatchedRunner(group, sub):
 		return RowRunning
 	case !s.Peers.hasWatchedRelation(group, sub, watchedRunning):
@@ -235,7 +241,7 @@ func (s *State) indexRowOfPlacement(old, x *Placement) {
 		return
 	}
 	x = cmp.Or(x, old)
-	if s.Peers.countWatchedPeers(x.Group) > 0 || s.Stalls.Len() > 0 {
+	if s.UsesClaims(x.Group) || s.Stalls.Len() > 0 {
 		s.indexRows(x.Group, x.Subscription)
 	}
 }

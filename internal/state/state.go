@@ -22,6 +22,8 @@ type State struct {
 	StaleGroups StaleGroups
 	PeerAlarms  PeerAlarms
 	Crashes     CrashStreaks
+	Jobs        Jobs
+	Staffings   Staffings
 	Refusals    Refusals
 	BusOutages  BusOutages
 	BusAlarms   BusAlarms
@@ -105,7 +107,7 @@ func New() State {
 		Secrets: newSecrets(), codec: table.NewCodec(),
 		Terms: newTermLog(), Audit: newAudit(), Logouts: newLogoutLog(), PeerAlarms: newPeerAlarms(),
 		StoreAlarms: newStoreAlarms(), Refusals: newRefusals(), BusOutages: newBusOutages(),
-		BusAlarms: newBusAlarms(), Suspensions: newSuspensions(),
+		BusAlarms: newBusAlarms(), Suspensions: newSuspensions(), Jobs: newJobs(), Staffings: newStaffings(),
 		Credentials: newCredentials(), keysInUse: map[string]bool{}, Features: newFeatureLog(), featuresChanged: true,
 		JournalCuts: newJournalCuts(), Crashes: newCrashStreaks(), WatchedTables: newWatchedTables(),
 		RolloutLogs: newTable[RolloutLog](extensionPrefix + "rollout-log"),
@@ -139,7 +141,7 @@ func (s *State) tables() []*anyTable {
 		&s.Workloads.anyTable, &s.Offers.anyTable, &s.Placements.anyTable, &s.Fleets.anyTable,
 		&s.Stalls.anyTable, &s.Runs.anyTable, &s.Terms.anyTable, &s.Members.anyTable,
 		&s.StoreAlarms.anyTable, &s.Refusals.anyTable, &s.BusOutages.anyTable, &s.Crashes.anyTable,
-		&s.BusAlarms.anyTable, &s.Suspensions.anyTable,
+		&s.BusAlarms.anyTable, &s.Suspensions.anyTable, &s.Jobs.anyTable, &s.Staffings.anyTable,
 		&s.Audit.anyTable, &s.Logouts.anyTable, &s.Credentials.anyTable, &s.Rollouts.anyTable,
 		&s.Features.anyTable, &s.PeerAlarms.anyTable, &s.Checkpoints.anyTable, &s.JournalCuts.anyTable,
 		&s.FormerValues.anyTable, &s.EarlierFormerValues.anyTable, &s.CheckpointAlarms.anyTable,

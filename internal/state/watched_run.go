@@ -51,6 +51,8 @@ type RunSet struct {
 	Starts        RunStarts    `json:"starts"`
 	EndedAt       time.Time    `json:"ended_at,omitzero"`
 	End           model.RunEnd `json:"end,omitempty"`
+	// HeardAt is the last sign that the runs were going, if EndedAt is only the deadline of their drain.
+	HeardAt time.Time `json:"heard_at,omitzero"`
 	// Replaced is true if another process has taken the instance id.
 	Replaced bool `json:"replaced,omitempty"`
 	// Announced is true if the process has reported its own crash, with the intent health_failure.
@@ -131,7 +133,7 @@ func (p *Peer) OpenRuns() RunSet {
 // RecordRunSet adds ended runs to the history.
 func (d *Draft) RecordRunSet(set *RunSet) {
 	d.addTokens(set)
-	const fixedBytes, bytesOfEach = 240, 4
+	const fixedBytes, bytesOfEach = 290, 4
 	d.runBytes += fixedBytes + len(set.Group) + len(set.ID) + len(set.Incarnation) + len(set.Version) +
 		24*(len(set.Starts.Later)+len(set.Tokens))
 	for _, sub := range set.Subscriptions {

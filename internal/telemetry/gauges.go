@@ -176,6 +176,7 @@ func stateGauges() []stateGauge {
 			"coordsvc_orphans_open", "Open orphans, including orderly handovers, by group.",
 			byGroup(func(g *query.GroupSummary) int { return g.OpenOrphans }),
 		},
+		{"coordsvc_group_alarms", "Subscriptions or workers with an open alarm, by group and type.", showGroupAlarms},
 		{"coordsvc_subscriptions", "Placed and watched subscriptions, by group and condition.", showTally},
 		{
 			"coordsvc_subscriptions_crash_looping", "Watched subscriptions whose workers keep crashing, by group.",

@@ -282,6 +282,7 @@ func TestOrphanProblemRows_ALostGroupOffersToForgetItsWorkers(t *testing.T) {
 	withFleet(t, func(t *testing.T, f *fleet) {
 		w := model.DefaultWorkload(model.DefaultGroup)
 		w.DismissAfter = w.AlertAfter
+		w.MinWorkers = new(0)
 		f.must(f.Declare(t.Context(), w, coordinator.DeclareOptions{}))
 		f.crash("last")
 		time.Sleep(time.Minute)

@@ -7,6 +7,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/query"
 	"github.com/coordsvc/coordsvc/internal/rules/health"
+	"github.com/coordsvc/coordsvc/internal/state"
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
 
@@ -75,6 +76,7 @@ func groupTotals(b *query.Board) node {
 	return join(" · ", nodes(
 		textf("{} of {} running on {}", b.Health.Running(), countNoun(b.Health.Total, "subscription", "subscriptions"),
 			countNoun(countActive(b.WorkerTiles), "worker", "workers")),
+		when(b.Health.Tally[state.RowIdle] > 0, textf("{} idle", b.Health.Tally[state.RowIdle])),
 		when(hasLimits(b), pick(room > 0, textf("room for {} more", room), textf("no room for more"))),
 		spareWorkers(b.Capacity.CanLose),
 	))
@@ -134,7 +136,7 @@ func (p *screen) attentionTable(b *query.Board) node {
 				all(name(t.Cause), subline(withCommands(t.Advice))), views.Help(p.BasePath, flag)))
 		}
 	}
-	return attentionPanel(append(rows, p.checkpointProblemRows(b.Group, &b.Health)...), nodes(notes...)...)
+	return attentionPanel(append(rows, p.groupProblemRows(b.Group, &b.Health)...), nodes(notes...)...)
 }
 
 func (p *screen) versionRow(b *query.Board) views.Row {
@@ -211,6 +213,8 @@ func settingValue(value any) any {
 		return pick(v == 0, "off", durationText(v))
 	case *time.Duration:
 		return settingValue(*v)
+	case *int:
+		return *v
 	case string:
 		return span("long", name(v))
 	}

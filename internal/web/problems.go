@@ -54,7 +54,7 @@ func (p *screen) worstProblems(groups []query.GroupSummary, withPaused bool) nod
 			return p.problemRow(&c, nil)
 		})
 		orphans := pick(p.isOverview, nil, p.orphanProblemRows(g.Group, &g.Health)) // the overview has a panel for them
-		for _, r := range slices.Concat(orphans, shown, p.checkpointProblemRows(g.Group, &g.Health)) {
+		for _, r := range slices.Concat(orphans, shown, p.groupProblemRows(g.Group, &g.Health)) {
 			r.Cells[0] = all(r.Cells[0], when(several, subline(name(g.Group))))
 			rows = append(rows, r)
 		}
@@ -125,10 +125,35 @@ func (p *screen) orphanProblemRows(group string, h *health.Group) (rows []views.
 			label, section = capitalise(model.WordCrashLoop), "crash-loop"
 			remedies = nil
 		}
+		switch t.Kind {
+		case health.OfJobs:
+			subject, label, section = countNoun(t.Count, "job", "jobs"), "In trouble", "job"
+		case health.OfFlapping:
+			label, section = "Flapping", "flapping"
+			remedies = nil
+		}
 		r := row(elementID("t", group, "orphaned"), p.linkTo(p.at("/subscriptions", paramGroup, group), subject),
 			all(views.Badge(status(toneAlarm, label)), subline(textf("for {}", p.age(t.Since)))),
 			all(name(t.Cause), subline(withCommands(t.Advice))),
 			all(rowActions(remedies, subject), subline(views.Help(p.BasePath, section))))
+		r.Key = toneAlarm
+		r.Urgent = true
+		rows = append(rows, r)
+	}
+	return rows
+}
+
+// groupProblemRows returns the rows for the alarms that no subscription's state shows.
+func (p *screen) groupProblemRows(group string, h *health.Group) []views.Row {
+	rows := p.checkpointProblemRows(group, h)
+	for _, t := range h.Problems {
+		if t.Event != model.EventSubscriptionUnderstaffed {
+			continue
+		}
+		r := row(elementID("t", group, "understaffed"),
+			p.linkTo(p.at("/peers", paramGroup, group), countNoun(t.Count, "worker", "workers")),
+			all(views.Badge(status(toneAlarm, "Missing")), subline(textf("for {}", p.age(t.Since)))),
+			all(name(t.Cause), subline(withCommands(t.Advice))), views.Help(p.BasePath, "understaffed"))
 		r.Key = toneAlarm
 		r.Urgent = true
 		rows = append(rows, r)

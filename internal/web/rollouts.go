@@ -95,6 +95,7 @@ func (p *screen) rolloutSentence(r *query.RolloutRecord, now *query.Progress) no
 		name(r.Detail), times, remainingTime(now.Remaining),
 		when(r.Outlook == model.OutlookOnHold, textf("last change {}", p.ago(now.MovedAt))),
 		pick(r.LongestGap > 0, textf("longest gap {}", rolloutDuration(r, r.LongestGap)), when(!r.Uncertain, "no gap")),
+		when(r.LongestOverlap > 0, textf("longest overlap {}", rolloutDuration(r, r.LongestOverlap))),
 		when(r.Uncertain, "times are uncertain, because the store or the bus was down"),
 		when(r.Log.CrashCount > 0 || !r.Outlook.HasBadRuns(),
 			crashesOf(r, pick(r.End == "", "no new worker has crashed", "no crash during the rollout"))),

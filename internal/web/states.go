@@ -23,7 +23,7 @@ func stateStatus(s *health.Status) views.Status {
 		return status(toneNeutral, "Not reported")
 	case s.NeedsPerson, s.State == health.Waiting:
 		key = toneAlarm
-	case s.State == health.Served:
+	case s.State == health.Served, s.State == health.Idle:
 		key = toneGood
 	case s.State == health.Paused:
 		key = toneNeutral

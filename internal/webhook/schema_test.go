@@ -142,6 +142,11 @@ func exampleEvents() []model.Event {
 		model.EventSubscriptionStuck:         heldUp,
 		model.EventSubscriptionStuckEnded:    heldUp,
 
+		model.EventSubscriptionUnderstaffed: {
+			Group: "orders", Epoch: 3, Peers: []string{"worker-1"}, Reason: "min_workers is 3, and the group has 2 at work",
+		},
+		model.EventSubscriptionUnderstaffedEnded: {Group: "orders", Epoch: 3, Peers: []string{"worker-1"}},
+
 		model.EventRolloutFailing: {
 			Group: "orders", Epoch: 3, Subscriptions: []string{"orders.eu"}, Version: "v2",
 		},

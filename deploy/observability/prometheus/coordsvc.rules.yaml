@@ -232,6 +232,29 @@ groups:
           runbook_url: "{{ with $externalLabels.coordsvc_url }}{{ . }}/{{ end }}docs/runbooks.md#coordsvcgrouplost"
           dashboard_path: /groups?group={{ $labels.group | urlquery }}
 
+      # A job that hangs has no orphan, and neither has a flapping worker between its outages.
+      - alert: CoordsvcWorkNotDone
+        expr: >-
+          max by (job, namespace, group) (coordsvc_group_alarms{type="subscription.orphaned"}) > 0
+          and max by (job, namespace, group) (coordsvc_peers{status="healthy"}) > 0
+          unless max by (job, namespace, group) (coordsvc_orphans_open > 0 or coordsvc_subscriptions_crash_looping > 0)
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: Work of {{ $labels.group }} has a worker, but does not get done.
+          description: "`coordsvc status {{ $labels.group }}` names the job or the worker."
+          runbook_url: "{{ with $externalLabels.coordsvc_url }}{{ . }}/{{ end }}docs/runbooks.md#coordsvcworknotdone"
+          dashboard_path: /groups?group={{ $labels.group | urlquery }}
+
+      - alert: CoordsvcWorkersMissing
+        expr: max by (job, namespace, group) (coordsvc_group_alarms{type="subscription.understaffed"}) > 0
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $value }} workers of {{ $labels.group }} are missing."
+          description: The group {{ $labels.group }} has fewer workers than its min_workers.
+          runbook_url: "{{ with $externalLabels.coordsvc_url }}{{ . }}/{{ end }}docs/runbooks.md#coordsvcworkersmissing"
+          dashboard_path: /groups?group={{ $labels.group | urlquery }}
+
       # No `for`: the service has waited for the workload's alert_after already.
       - alert: CoordsvcSubscriptionsUnserved
         expr: max by (job, namespace, group) (coordsvc_subscriptions_unserved) > 0

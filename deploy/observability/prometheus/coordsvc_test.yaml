@@ -508,6 +508,36 @@ tests:
           - { labels: '{alertname="CoordsvcGroupLost"}', value: 1 }
       - { expr: 'count by (alertname) (ALERTS{alertstate="firing"})', eval_time: 80m, exp_samples: [] }
 
+  - name: A queue loses three of its consumers, and a job hangs.
+    interval: 15s
+    input_series:
+      - { series: 'up{job="coordsvc", instance="coordsvc-1:8080"}', values: '1x320' }
+      - { series: 'coordsvc_group_alarms{job="coordsvc", instance="coordsvc-1:8080", group="orders", type="subscription.understaffed"}', values: '_x80 3x120 stale' }
+      - { series: 'coordsvc_group_alarms{job="coordsvc", instance="coordsvc-1:8080", group="jobs", type="subscription.orphaned"}', values: '_x80 1x120 stale' }
+      - { series: 'coordsvc_peers{job="coordsvc", instance="coordsvc-1:8080", group="jobs", status="healthy"}', values: '1x320' }
+    alert_rule_test:
+      - alertname: CoordsvcWorkersMissing
+        eval_time: 22m
+        exp_alerts:
+          - exp_labels: { group: orders, job: coordsvc, severity: critical }
+            exp_annotations:
+              summary: 3 workers of orders are missing.
+              description: The group orders has fewer workers than its min_workers.
+              dashboard_path: /groups?group=orders
+              runbook_url: docs/runbooks.md#coordsvcworkersmissing
+      - alertname: CoordsvcWorkNotDone
+        eval_time: 27m
+        exp_alerts:
+          - exp_labels: { group: jobs, job: coordsvc, severity: critical }
+            exp_annotations:
+              summary: Work of jobs has a worker, but does not get done.
+              description: "`coordsvc status jobs` names the job or the worker."
+              dashboard_path: /groups?group=jobs
+              runbook_url: docs/runbooks.md#coordsvcworknotdone
+    promql_expr_test:
+      - { expr: 'count by (alertname) (ALERTS{alertstate="firing"})', eval_time: 19m, exp_samples: [] }
+      - { expr: 'count by (alertname) (ALERTS{alertstate="firing"})', eval_time: 80m, exp_samples: [] }
+
   - name: Three messages that nobody can read. What is consumed and refused beside is none of its business.
     interval: 15s
     input_series:

@@ -2,7 +2,9 @@ package wire
 
 import (
 	"cmp"
+	"math"
 	"slices"
+	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
 )
@@ -22,6 +24,7 @@ type Heartbeat struct {
 	Pending       []string          `json:"pending,omitzero"`
 	Progress      *int64            `json:"progress,omitzero"`
 	Transient     bool              `json:"transient,omitzero"`
+	NextRunWithin float64           `json:"next_run_within_seconds,omitzero"`
 	Replacement   bool              `json:"replacement,omitzero"`
 	CanServe      []string          `json:"can_serve,omitzero"`
 	Capacity      int64             `json:"capacity,omitzero"`
@@ -109,7 +112,8 @@ func (h *Heartbeat) ToModel(f *Fields, typos []string) model.Heartbeat {
 		InFlightCount: Value(h.InFlightCount), HasInFlight: h.InFlightCount != nil,
 		Pending: h.Pending, HasPending: h.Pending != nil,
 		Progress: Value(h.Progress), HasProgress: h.Progress != nil, Transient: h.Transient,
-		Replacement: h.Replacement, UnansweredSeconds: h.Unanswered, Prepared: h.Prepared, Loads: loads,
+		NextRunWithin: Duration(h.NextRunWithin),
+		Replacement:   h.Replacement, UnansweredSeconds: h.Unanswered, Prepared: h.Prepared, Loads: loads,
 		Unproved: h.Unproved, Saves: savesOf(h.Checkpoints), Flush: h.Flush, CrashCause: h.CrashCause, Typos: typos,
 	}
 }
@@ -136,4 +140,16 @@ func decodeAny(data []byte, hb *model.Heartbeat) error {
 	*hb = h.ToModel(&f, typos)
 	f.RequireID(hb.InstanceID, hb.Typos)
 	return cmp.Or(err, f.Err())
+}
+
+// Duration converts seconds to a Duration. A value that would overflow is clamped, so that validation can reject it.
+func Duration(s float64) time.Duration {
+	ns := s * float64(time.Second)
+	switch {
+	case ns >= math.MaxInt64:
+		return math.MaxInt64
+	case ns <= math.MinInt64:
+		return math.MinInt64
+	}
+	return time.Duration(math.Round(ns))
 }

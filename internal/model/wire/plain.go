@@ -60,6 +60,8 @@ func (p *fastDecoder) field(key []byte, hb *model.Heartbeat) {
 		hb.IsLeader = p.boolean()
 	case "replacement":
 		hb.Replacement = p.boolean()
+	case "next_run_within_seconds":
+		hb.NextRunWithin = Duration(p.float())
 	case "transient":
 		hb.Transient = p.boolean()
 	default:

@@ -17,6 +17,7 @@ const usual = `{"instance_id": "a", "group": "g", "incarnation":"1","timestamp":
 
 const placed = `{"instance_id":"a","can_serve":["p-{0..9}","q]"],"capacity":null,"cannot":{"q":"no"},"prepared":[],` +
 	`"follows":12,"unanswered_seconds":1e-05,"replacement":false,"transient":false,"labels":{},` +
+	`"next_run_within_seconds":60,` +
 	`"work":{"p-1":{"position":-1,"behind_seconds":0.5,"in_flight":2,"reports":3,"load":null},"p-2":{"load":1},"p-3":{}}}`
 
 const saving = `{"unproved":["a"],"flush":true,"checkpoints":[{"subscription":"a","fencing_token":4,"sequence":1,` +

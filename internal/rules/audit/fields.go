@@ -3,6 +3,7 @@ package audit
 import (
 	"encoding/json"
 	"reflect"
+	"strconv"
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
@@ -102,6 +103,11 @@ func workloadFields(w *state.Workload) fields {
 			value = ""
 			if d != nil {
 				value = d.String() // as text, because the audit leaves out a 0, which turns the check off
+			}
+		case *int:
+			value = ""
+			if d != nil {
+				value = strconv.Itoa(*d)
 			}
 		}
 		f[setting.APIKey()] = value

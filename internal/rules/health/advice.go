@@ -1,6 +1,7 @@
 package health
 
 import (
+	"slices"
 	"strings"
 	"time"
 
@@ -22,6 +23,7 @@ func shellCommand(name string, args ...string) string {
 func (t *Problem) describeConflict(s *state.State, group string) {
 	for _, c := range s.Conflicts.Announced(group).First(1) {
 		rivals := s.Peers.Serving(group, c.Subscription)
+		t.adviseOnRivals(s, c, rivals.First(maxSampled))
 		switch first := rivals.First(2); {
 		case rivals.Len == 2:
 			t.Cause = shortName(first[0].ID) + " and " + shortName(first[1].ID) +
@@ -30,6 +32,21 @@ func (t *Problem) describeConflict(s *state.State, group string) {
 			t.Cause = shortName(first[0].ID) + " and " + spelling.WithCommas(rivals.Len-1) + " more workers report " +
 				shortName(c.Subscription)
 		}
+	}
+}
+
+// adviseOnRivals replaces the advice to share the work where that would only hide that it runs twice.
+func (t *Problem) adviseOnRivals(s *state.State, c *state.Conflict, rivals []*state.Peer) {
+	if len(rivals) < 2 {
+		return
+	}
+	old := slices.MinFunc(rivals, func(a, b *state.Peer) int { return a.WorksSince().Compare(b.WorksSince()) })
+	switch {
+	case s.Jobs.Of(c.Group, c.Subscription) != nil:
+		t.Advice = "A run of the job has begun before the last one had ended. Stop " + shortName(old.ID) + " if it hangs."
+	case slices.ContainsFunc(rivals, func(p *state.Peer) bool { return p.Version() != old.Version() }):
+		t.Advice = "The workers have different versions. Stop " + shortName(old.ID) + ", and let your deploys stop the " +
+			"old worker before they start the new one, as Kubernetes does with the strategy Recreate."
 	}
 }
 

@@ -2,7 +2,6 @@ package health
 
 import (
 	"cmp"
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -10,6 +9,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/model/spelling"
+	"github.com/coordsvc/coordsvc/internal/rules/peers"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -177,36 +177,33 @@ func (t *Problem) describeMissingWorkers(s *state.State, now time.Time, group st
 		return
 	}
 	t.Cause = describeDepartures(s, now, all) + ", and no worker has taken over"
-	declared := t.Event == model.EventSubscriptionUnserved
+	t.Advice = "Start a worker for this work."
+	if !slices.ContainsFunc(all, func(d departure) bool { return !d.hasFinished() }) {
+		t.Advice = adviceAfterFinish(s.Workloads.Of(group).AlertAfter, now.Sub(all[0].at))
+	}
 	switch {
-	case !slices.ContainsFunc(all, func(d departure) bool { return !d.hasFinished() }):
-		t.Advice = adviceAfterFinish(s.Workloads.Of(group).AlertAfter, now.Sub(all[0].at), group, declared)
-	case declared:
-		t.Advice = "Start a worker for this work, or remove the work from the workload."
+	case t.Event == model.EventSubscriptionUnserved:
+		t.Advice += " If the work is no longer needed, remove it from the workload."
+	case peers.HasLostItsWork(s, group):
+		t.Advice += " dismiss_after does not apply, because the group has no work left. If it scales to zero, run " +
+			shellCommand("workload set", group, "min_workers=0") + "."
 	case t.Count > 1:
-		t.Advice = "Start a worker for this work. If the work is no longer needed, list it with " +
-			shellCommand("orphans", group) + ", and pass its names to " +
-			shellCommand("orphans dismiss --group", group) + "."
+		t.Advice += " If the work is no longer needed, list it with " + shellCommand("orphans", group) +
+			", and pass its names to " + shellCommand("orphans dismiss --group", group) + "."
 	default:
-		t.Advice = "Start a worker for this work. If the work is no longer needed, run " +
+		t.Advice += " If the work is no longer needed, run " +
 			shellCommand("orphans dismiss --group", group, all[0].Subscription) + "."
 	}
 }
 
 // adviceAfterFinish returns the advice for work whose workers have all finished normally, which may be what the team
 // intended.
-func adviceAfterFinish(alertAfter, age time.Duration, group string, declared bool) string {
-	if alertAfter > 10*time.Minute { // the team has already allowed for a job's period
-		if age < alertAfter {
-			return "If this is a job, the alarm ends with its next run. Otherwise, start a worker."
-		}
-		return "If this is a job, its next run is overdue, so check its scheduler. Otherwise, start a worker."
+func adviceAfterFinish(alertAfter, age time.Duration) string {
+	switch {
+	case alertAfter <= 10*time.Minute:
+		return "Start a worker for this work. If it is a job, give its agent `--next-run-within`."
+	case age < alertAfter: // the team has allowed for a job's period
+		return "If this is a job, the alarm ends with its next run. Otherwise, start a worker."
 	}
-	advice := "Start a worker, unless this is intended. For a job, set alert_after above its period, such as " +
-		shellCommand("workload set", group, "alert_after=90m") + " for an hourly one."
-	if declared {
-		return advice + " If the work is no longer needed, remove it from the workload."
-	}
-	return advice + " If work may go away at any time, as in a scale-down, run " +
-		shellCommand("workload set", group, fmt.Sprintf("dismiss_after=%.0fs", alertAfter.Seconds())) + "."
+	return "If this is a job, its next run is overdue, so check its scheduler. Otherwise, start a worker."
 }

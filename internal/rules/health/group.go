@@ -7,6 +7,8 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/failures"
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/model/spelling"
+	"github.com/coordsvc/coordsvc/internal/rules/notify"
 	"github.com/coordsvc/coordsvc/internal/rules/peers"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
@@ -53,8 +55,8 @@ type Group struct {
 	Late           LateSteps
 }
 
-// Running counts the subscriptions that work, without those that are handing over.
-func (g *Group) Running() int { return g.Working - g.Tally[state.RowHandingOver] }
+// Running counts the subscriptions that work, without those that are handing over or idle.
+func (g *Group) Running() int { return g.Tally[state.RowRunning] }
 
 // OfGroup returns a group's health.
 func OfGroup(s *state.State, now time.Time, group string) Group {
@@ -62,7 +64,8 @@ func OfGroup(s *state.State, now time.Time, group string) Group {
 	g.Working = g.Tally.Working()
 	g.Total = g.Tally.Total()
 	if len(g.Problems) > 0 {
-		g.applyProblems(hasLostItsWorkers(s, group) || s.Crashes.Of(group, state.AnyWork).IsLoop())
+		g.applyProblems(hasLostItsWorkers(s, group) || s.Crashes.Of(group, state.AnyWork).IsLoop() ||
+			s.Staffings.Of(group).Missing > 0 && s.Staff(group) == 0)
 		return g
 	}
 	g.Level = Changing
@@ -110,6 +113,9 @@ func describeChanges(s *state.State, now time.Time, group string) (changes []str
 			changes = append(changes, j.String())
 		}
 	}
+	if !s.Staffings.Of(group).ShortSince.IsZero() {
+		changes = append(changes, notify.DescribeShortage(s, group))
+	}
 	leaving := s.Peers.CountWithStatus(group, model.StatusDraining) + s.Peers.Overdue(group)
 	if leaving > 0 {
 		changes = append(changes, countWithVerb(leaving, "worker")+" draining")
@@ -135,11 +141,19 @@ func describeChanges(s *state.State, now time.Time, group string) (changes []str
 }
 
 func describeFine(g *Group, paused int) string {
+	idle := g.Tally[state.RowIdle]
 	switch {
 	case paused > 0:
 		return countWithVerb(paused, "subscription") + " paused"
 	case g.Total == 0:
 		return "it has no subscriptions"
 	}
-	return countWithVerb(g.Working, "subscription") + " " + model.WordRunning
+	running := countWithVerb(g.Working-idle, "subscription") + " " + model.WordRunning
+	switch idle {
+	case 0:
+		return running
+	case g.Working:
+		return countWithVerb(idle, "subscription") + " idle until the next run"
+	}
+	return running + ", and " + spelling.WithCommas(idle) + " idle"
 }

@@ -22,12 +22,13 @@ const (
 	Conflict State = "conflict"
 	Starting State = "starting"
 	Paused   State = "paused"
+	Idle     State = "idle"
 	Served   State = "served"
 )
 
 // States returns all states, the most urgent first.
 func States() []State {
-	return []State{Resting, Failing, Waiting, Stopping, Stalled, Conflict, Starting, Paused, Served}
+	return []State{Resting, Failing, Waiting, Stopping, Stalled, Conflict, Starting, Paused, Idle, Served}
 }
 
 // DisplayName returns the name of the state in pages and messages, such as "handing over".
@@ -41,7 +42,7 @@ func (s State) DisplayName() string {
 		return model.WordWithoutWorker
 	case Conflict:
 		return model.WordConflict
-	case Resting, Failing, Stalled, Paused:
+	case Resting, Failing, Stalled, Paused, Idle:
 	}
 	return string(s)
 }
@@ -49,9 +50,9 @@ func (s State) DisplayName() string {
 // Status says whether a subscription works.
 type Status struct {
 	State State
-	// Since is when it last worked. If it is served or paused, Since is when that began, or zero if no record tells.
+	// Since is when it last worked. If it is served, idle or paused, Since is when that began, or zero if no record tells.
 	Since time.Time
-	// Cause says why it does not work, as a phrase that names no worker. It may be a user's text.
+	// Cause says why it does not work, or how its job is doing. It may be a user's text.
 	Cause string
 	// Obstacle is the API's code for the cause, such as "no_room", or "".
 	Obstacle string
@@ -77,6 +78,9 @@ func Of(s *state.State, now time.Time, k model.SubscriptionKey) Status {
 	if x := s.Placements.Get(state.Name(k.Group, k.Subscription)); x != nil && !x.Retired {
 		return OfPlacement(s, now, x)
 	}
+	if status, found := statusOfJob(s, now, k); found {
+		return status
+	}
 	if status, found := statusOfOrphan(s, k); found {
 		return status
 	}
@@ -94,6 +98,10 @@ func Of(s *state.State, now time.Time, k model.SubscriptionKey) Status {
 
 // OfPlacement returns the status of a subscription that is declared or offered.
 func OfPlacement(s *state.State, now time.Time, x *state.Placement) Status {
+	k := model.SubscriptionKey{Group: x.Group, Subscription: x.Subscription}
+	if status, found := statusOfJob(s, now, k); found && x.Pause == nil {
+		return status
+	}
 	down := !x.DownSince.IsZero()
 	status := Status{
 		Since: x.DownSince, Obstacle: placement.Obstacle(s, x), StopsLate: stopsLate(s, now, x),

@@ -24,6 +24,8 @@ type Problem struct {
 	What, Cause string
 	// Advice has sentences on what to do next, or is "".
 	Advice string
+	// Kind is set if all of subscription.orphaned has one special cause.
+	Kind ProblemKind
 	// LostAs is the status of the group's last workers if they have crashed and their orphans are dismissed, or "".
 	LostAs model.Status
 	// Refusal is the part of Cause that describes a rejected heartbeat, or "".
@@ -34,6 +36,15 @@ type Problem struct {
 	// detected only at its third crash.
 	NoticedSlowly bool
 }
+
+// ProblemKind is a cause of subscription.orphaned that has its own words, or "".
+type ProblemKind string
+
+// The kinds.
+const (
+	OfJobs     ProblemKind = "job"
+	OfFlapping ProblemKind = "flapping"
+)
 
 func (t *Problem) String() string {
 	switch {
@@ -118,7 +129,9 @@ func (t *Problem) findCause(s *state.State, now time.Time, group string) {
 			t.Cause += "; " + PileUpAdvice
 		}
 		t.describeLostWorkers(s, group)
+		t.describeFlapping(s, now, group)
 		t.describeCrashLoops(s, now, group)
+		t.describeJobs(s, now, group)
 	case model.EventRolloutFailing:
 		t.describeFailingRun(s, s.Rollouts.Failing(group))
 	case model.EventSubscriptionStalled:

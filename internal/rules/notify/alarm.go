@@ -23,6 +23,8 @@ func queriesOf(raised model.EventType) AlarmQueries {
 		return unservedQueries()
 	case model.EventSubscriptionOrphaned, model.EventSubscriptionStuck, model.EventSubscriptionOverdue:
 		return peerQueries(raised)
+	case model.EventSubscriptionUnderstaffed:
+		return staffingQueries()
 	case model.EventRolloutFailing:
 		return rolloutQueries()
 	case model.EventSubscriptionStalled:

@@ -1,6 +1,8 @@
 package notify
 
 import (
+	"cmp"
+	"fmt"
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
@@ -112,6 +114,24 @@ func rolloutQueries() AlarmQueries {
 	})
 	r.Names = func(s *state.State, group string) []string { return s.Placements.FailingIn(s.Rollouts.Failing(group)) }
 	return r
+}
+
+func staffingQueries() AlarmQueries {
+	r := singleAlarmQueries(func(s *state.State, group string) (time.Time, string, bool) {
+		if r := s.Staffings.Of(group); r.Missing > 0 {
+			return r.ShortSince, DescribeShortage(s, group), true
+		}
+		return time.Time{}, "", false
+	})
+	r.Open = func(s *state.State, group string) int { return s.Staffings.Of(group).Missing }
+	r.Names = func(s *state.State, group string) []string { return s.Staffings.Of(group).Lost }
+	return r
+}
+
+// DescribeShortage compares a group's workers with its min_workers.
+func DescribeShortage(s *state.State, group string) string {
+	needed := cmp.Or(s.Workloads.Of(group).MinWorkers, new(0))
+	return fmt.Sprintf("min_workers is %d, and the group has %d at work", *needed, s.Staff(group))
 }
 
 func serviceQueries(find func(*state.State) *state.ServiceAlarm) AlarmQueries {

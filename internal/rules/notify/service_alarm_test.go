@@ -69,6 +69,7 @@ func TestAlarms_AStoredTopicShowsVersionC0572bfOnlyThoseThatItKnows(t *testing.T
 		var then struct{ Alarm, Group string }
 		require.NoError(t, errors.Join(json.Unmarshal(text, &now), json.Unmarshal(text, &then)))
 		assert.Equal(t, alarmKey, now)
-		assert.Equal(t, !a.IsAboutService() && a.Noun != "checkpoint", then.Alarm+then.Group != "", a.Raised)
+		isOld := !a.IsAboutService() && a.Noun != "checkpoint" && a.Raised != model.EventSubscriptionUnderstaffed
+		assert.Equal(t, isOld, then.Alarm+then.Group != "", a.Raised)
 	}
 }

@@ -35,12 +35,29 @@ func matchingSilence(d *state.Draft, e *model.Event) *state.Silence {
 // silenceMatches reports whether an event passes all of a silence's filters. An event without a group, such as
 // leader.changed, never does.
 func silenceMatches(s *state.Silence, e *model.Event) bool {
-	if e.Data.Group == "" || s.Group != "" && s.Group != e.Data.Group ||
-		s.InstanceID != "" && !glob.MatchPlain(s.InstanceID, e.Data.InstanceID) {
+	if e.Data.Group == "" || s.Group != "" && s.Group != e.Data.Group {
 		return false
 	}
-	return s.Subscription == "" ||
-		!slices.ContainsFunc(namesOf(e), func(name string) bool { return !glob.MatchPlain(s.Subscription, name) })
+	workers := []string{e.Data.InstanceID}
+	if eventFamily(e.Type) == string(model.EventSubscriptionUnderstaffed) && len(e.Data.Peers) > 0 {
+		workers = e.Data.Peers
+	}
+	return matchesAll(s.InstanceID, workers) && (s.Subscription == "" || matchesAll(s.Subscription, namesOf(e)))
+}
+
+func matchesAll(pattern string, names []string) bool {
+	return pattern == "" || !slices.ContainsFunc(names, func(name string) bool { return !glob.MatchPlain(pattern, name) })
+}
+
+// SilencesWorker reports whether an active silence for some workers covers a subscription that one of them has left.
+func SilencesWorker(d *state.Draft, k model.SubscriptionKey, id string) bool {
+	e := &model.Event{Data: model.EventData{Group: k.Group, InstanceID: id, Subscription: k.Subscription}}
+	for _, s := range d.Silences.All() {
+		if s.InstanceID != "" && s.Active(d.Now) && silenceMatches(s, e) {
+			return true
+		}
+	}
+	return false
 }
 
 // withhold counts an event that a silence has suppressed. It also stores the beginnings and ends of alarms and

@@ -13,13 +13,15 @@ import (
 //
 //	alarm                   raised
 //	----------------------  -------------------------------------------------------------------------------
-//	subscription.orphaned   alert_after after the peer stopped work that no workload declares, or in a crash loop
+//	subscription.orphaned   alert_after after the peer stopped work that no workload declares
+//	subscription.orphaned   in a crash loop, for a job in trouble, and once a flapping peer's outages add up
 //	subscription.overdue    alert_after after its drain's deadline, if it still reports work
 //	subscription.stuck      with peer.stuck
 
 // UpdateAlarms raises and ends a peer's alarms. p is nil if the peer was removed.
 func UpdateAlarms(d *state.Draft, name string, p *state.Peer) {
-	if d.PeerAlarms.Len()+d.Crashes.Len() == 0 && (p == nil || p.Stuck == nil && !p.Overdue && p.Episode == nil) {
+	isCalm := p == nil || p.Stuck == nil && !p.Overdue && !p.Flapping && p.Episode == nil
+	if isCalm && d.PeerAlarms.Len()+d.Crashes.Len()+d.Jobs.Len() == 0 {
 		return
 	}
 	p = endLastOfGroup(d, p)
@@ -39,6 +41,7 @@ func UpdateAlarms(d *state.Draft, name string, p *state.Peer) {
 		}
 		if kind.raised == model.EventSubscriptionOrphaned {
 			a.findCrashLoops()
+			a.findJobs()
 		}
 		a.store(kind.ended)
 	}
@@ -66,32 +69,48 @@ type alarmBuilder struct {
 
 	d   *state.Draft
 	old *state.PeerAlarm
+	// flaps is true if the alarm is raised because the peer flaps.
+	flaps bool
 }
 
 func (a *alarmBuilder) findOrphans(p *state.Peer) {
 	a.findLostGroup(p)
+	a.findFlapping(p)
 	usesClaims := a.d.UsesClaims(p.Group)
 	for o := range p.Episode.Open() {
-		// If the subscription is declared during its alarm, this alarm goes on, so that the outage stays one incident.
-		goesOn := a.old.Covers(o.Subscription) && !a.d.Crashes.Of(p.Group, o.Subscription).IsLoop()
-		if hasOtherAlarm(&a.d.State, p.Group, o.Subscription) && !goesOn {
+		if hasOtherAlarm(&a.d.State, p.Group, o.Subscription) &&
+			!AlarmOutlastsDeclaring(&a.d.State, a.old, o.Subscription) {
 			continue
 		}
 		if at := DismissalTime(a.d, p.RefTo(o)); !at.IsZero() {
 			a.checkAgainAt(at)
+			if !at.After(a.d.Now) && !a.old.Covers(o.Subscription) {
+				continue // it is dismissed in this entry
+			}
 		}
 		if !usesClaims && !a.d.InOpenRange(p.Group, o.Subscription) && !a.old.Covers(o.Subscription) {
 			continue // no worker offers it any more. If one did, it would be a member that a restore has lost
 		}
-		if ref := p.RefTo(o); !ref.Covered() && a.checkDue(ref.StoppedAt(), a.old.Covers(o.Subscription)) {
+		if ref := p.RefTo(o); !ref.Covered() && a.checkDue(missedSince(a.d, ref), a.old.Covers(o.Subscription)) {
 			a.raise(ref.StoppedAt(), o.Subscription)
 		}
 	}
 }
 
-// hasOtherAlarm reports whether subscription.unserved or the alarm of a crash loop covers an orphan.
+// hasOtherAlarm reports whether subscription.unserved, or the alarm of a crash loop or a job, covers an orphan.
 func hasOtherAlarm(s *state.State, group, sub string) bool {
-	return s.Wanted(group, sub) || s.Placements.Get(state.Name(group, sub)) != nil || s.Crashes.Of(group, sub).IsLoop()
+	return s.Wanted(group, sub) || s.Placements.Get(state.Name(group, sub)) != nil || hasOwnAlarm(s, group, sub)
+}
+
+// hasOwnAlarm reports whether a subscription's alarm spans several workers, as that of a crash loop or a job does.
+func hasOwnAlarm(s *state.State, group, sub string) bool {
+	return s.Crashes.Of(group, sub).IsLoop() || s.Jobs.Of(group, sub) != nil
+}
+
+// AlarmOutlastsDeclaring reports whether the alarm about a peer's orphan goes on although the subscription was declared
+// meanwhile, so that the outage stays one incident. alarm may be nil.
+func AlarmOutlastsDeclaring(s *state.State, alarm *state.PeerAlarm, sub string) bool {
+	return alarm.Covers(sub) && !hasOwnAlarm(s, alarm.Group, sub)
 }
 
 func (a *alarmBuilder) findOverdue(p *state.Peer) {
@@ -138,13 +157,19 @@ func (a *alarmBuilder) raise(since time.Time, subs ...string) {
 	a.Subscriptions = append(a.Subscriptions, subs...)
 }
 
-// detail describes the crash loop or the rejected heartbeat that has caused subscription.orphaned, or returns "".
+// detail says what has caused subscription.orphaned, or returns "" if the worker has simply left.
 func (a *alarmBuilder) detail() (text string, isLoop bool) {
 	if a.Kind != model.EventSubscriptionOrphaned {
 		return "", false
 	}
+	for job := range a.d.Jobs.WithAlarmID(a.Group, a.InstanceID) {
+		return model.TruncateDetail("the job " + DescribeJob(job, a.d.Now)), false
+	}
 	for streak := range a.d.Crashes.LoopsWithAlarmID(a.Group, a.InstanceID) {
 		return model.TruncateDetail("its workers " + streak.String()), true
+	}
+	if a.flaps {
+		return "the worker " + DescribeFlapping(a.d.Peers.LookUp(a.Group, a.InstanceID), a.d.Now), false
 	}
 	if r := a.d.Refusals.Of(model.PeerKey{Group: a.Group, InstanceID: a.InstanceID}, model.MessageHeartbeat); r != nil {
 		return model.TruncateDetail(r.String()), false
@@ -154,6 +179,7 @@ func (a *alarmBuilder) detail() (text string, isLoop bool) {
 
 func (a *alarmBuilder) store(ended model.EventType) {
 	slices.Sort(a.Subscriptions)
+	a.Subscriptions = slices.Compact(a.Subscriptions)
 	var record *state.PeerAlarm
 	if a.Raised() || !a.Due.IsZero() {
 		record = new(a.PeerAlarm)

@@ -17,13 +17,14 @@ import (
 //
 //	from          to            when
 //	------------  ------------  ------------------------------------------------------------------------------
-//	(no record)   streak        a process with an incarnation crashes within its first minute
+//	(no record)   streak        a process announces a failure, or vanishes within its first ten minutes
 //	streak, loop  (one more)    another does, which started after the last one had ended
 //	streak, loop  (one less)    the last crashed process comes back
+//	streak, loop  (one less)    it had vanished after its first minute, and only another version follows it
 //	streak        loop          three crashes span alert_after; that raises subscription.orphaned
 //	streak, loop  dormant       other versions do the work, and this one is gone: see crash_loop_end.go
 //	dormant       streak, loop  the same version crashes again
-//	any           (no record)   a worker of that version has lasted a minute, or the work is paused or has no row
+//	any           (no record)   a worker of that version has lasted for EndsAfter, or the work is paused or has no row
 //	streak        (no record)   a later process shuts down in order, as a job does
 //	loop          (no record)   the same, if no crash has been noticed for a minute
 //	dormant       (no record)   15 minutes pass
@@ -48,7 +49,8 @@ func queueExitForStreaks(d *state.Draft, old, p *state.Peer, end *state.ProcessE
 		work = countedAtTimeout(d, p)
 	}
 	mayBeDismissed := d.Workloads.Of(old.Group).DismissAfter > 0 && !old.IsReplacement()
-	if (continuesNone || mayBeDismissed) && old.HasWatchedVersion() {
+	ofJob := old.IsJobRun() || p.IsJobRun() // the failures of different jobs do not add up
+	if (continuesNone || mayBeDismissed) && old.HasWatchedVersion() && !ofJob {
 		work = append(work, state.AnyWork)
 	}
 	queueCrash(d, old, end, work)
@@ -71,8 +73,7 @@ func countedAtTimeout(d *state.Draft, p *state.Peer) []string {
 // queueCrash queues a process's end if it counts as a crash in a streak. end may be nil. A queue is needed, because a
 // worker may have more subscriptions than fit into one ledger entry.
 func queueCrash(d *state.Draft, p *state.Peer, end *state.ProcessEnd, subs []string) {
-	hasStart := p.IsReplacement() || p.Incarnation != "" && !p.StartedAt.IsZero()
-	if hasStart && p.IsWatched() && end != nil && end.ShortLived {
+	if p.IsWatched() && end.CountsInStreak() {
 		d.EnqueueStreaks(p.Name(), subs, end)
 	}
 }
@@ -124,9 +125,8 @@ func (r Rules) countEnd(d *state.Draft, streak *state.CrashStreak, end *state.Pr
 	isLater := end.BeganAt.After(last.BeganAt)
 	switch end.How {
 	case state.CameBack:
-		if streak.IsOpen() && last.Process == end.Process {
-			streak.Count--
-			last.Incarnation = "" // so that it is subtracted only once
+		if last.Process == end.Process {
+			withdrawLastCrash(streak)
 		}
 	case state.EndedInOrder:
 		stillLoops := streak.IsLoop() && d.Now.Sub(last.EndedAt) < r.Timeout(d, streak.Group)+state.SteadyAfter
@@ -137,14 +137,26 @@ func (r Rules) countEnd(d *state.Draft, streak *state.CrashStreak, end *state.Pr
 	case state.Crashed:
 		ranTogether := !isLater || end.BeganAt.Before(last.EndedAt)
 		hidesLoop := end.OfReplacement && streak.IsLoop() && !last.OfReplacement
-		if !ranTogether && !hidesLoop &&
-			(end.Version == last.Version || !anyIsStable(d, workersOf(d, streak), end.Version)) {
-			countCrash(streak, &end.Crash)
+		switch {
+		case ranTogether, hidesLoop:
+		case end.Version == last.Version && end.Lasted >= streak.EndsAfter(d.Workloads.Of(streak.Group).AlertAfter):
+			*streak = state.CrashStreak{Group: streak.Group, Subscription: streak.Subscription}
+			countCrash(streak, end)
+		case end.Version == last.Version, last.ID == "", !anyIsStable(d, workersOf(d, streak), end.Version):
+			countCrash(streak, end)
 		}
 	}
 }
 
-func countCrash(streak *state.CrashStreak, crash *state.Crash) {
+func withdrawLastCrash(streak *state.CrashStreak) {
+	if streak.IsOpen() && !streak.Withdrawn {
+		streak.Count--
+		streak.Withdrawn = true
+		streak.Doubtful = false
+	}
+}
+
+func countCrash(streak *state.CrashStreak, crash *state.ProcessEnd) {
 	if crash.Version == streak.Last.Version {
 		streak.Count += streak.DormantCount
 	}
@@ -156,8 +168,15 @@ func countCrash(streak *state.CrashStreak, crash *state.Crash) {
 		streak.Since = crash.EndedAt
 		streak.LongestPause = 0
 	}
+	if streak.Count < 2 || crash.Version != streak.Last.Version {
+		streak.LongestRun = 0
+	}
+	streak.LongestRun = max(streak.LongestRun, crash.Lasted)
 	streak.Count++
-	streak.Last = *crash
+	streak.Last = crash.Crash
+	streak.Doubtful = !crash.Announced && !crash.IsShortLived()
+	streak.Withdrawn = false
+	streak.Outlasted = false
 }
 
 // storeStreak ends a streak or promotes it to a crash loop, as needed. It stores the result, and queues the affected
@@ -195,7 +214,7 @@ func (a *alarmBuilder) findCrashLoops() {
 		if streak.Subscription == state.AnyWork {
 			a.Unnamed = true
 			a.raise(streak.Since)
-		} else {
+		} else if a.d.Jobs.Of(a.Group, streak.Subscription) == nil {
 			a.raise(streak.Since, streak.Subscription)
 		}
 	}

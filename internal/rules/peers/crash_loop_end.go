@@ -43,18 +43,26 @@ func (r Rules) reviewStreak(d *state.Draft, streak *state.CrashStreak) (over boo
 	}
 	streak.Due = time.Time{}
 	streak.Covered = false
+	workers := workersOf(d, streak)
+	settleDoubt(streak, workers)
+	if streak.Count+streak.DormantCount == 0 {
+		return true
+	}
+	endsAfter := streak.EndsAfter(d.Workloads.Of(streak.Group).AlertAfter)
 	var present, replaced bool
-	for _, p := range workersOf(d, streak) {
+	for _, p := range workers {
 		switch {
 		case p.Version() == streak.Last.Version:
-			if r.isStableOrSchedule(d, streak, p, p.ProcessStart()) {
+			if r.lastsOrSchedule(d, streak, p, p.ProcessStart().Add(endsAfter)) {
 				return true
 			}
 			present = true
+			streak.Outlasted = streak.Outlasted ||
+				r.lastsOrSchedule(d, streak, p, p.ProcessStart().Add(state.SteadyAfter))
 		case len(p.Serves) > 0:
 			streak.Covered = true
 			replaced = replaced || !p.WorksSince().Before(streak.Last.EndedAt) &&
-				r.isStableOrSchedule(d, streak, p, p.WorksSince())
+				r.lastsOrSchedule(d, streak, p, p.WorksSince().Add(state.SteadyAfter))
 		}
 	}
 	// Nobody takes over work that is named after its worker. With dismiss_after, nobody needs to.
@@ -68,6 +76,23 @@ func (r Rules) reviewStreak(d *state.Draft, streak *state.CrashStreak) (over boo
 		streak.AlarmID = ""
 	}
 	return !streak.IsOpen() && reachedOrSchedule(d, streak, streak.DormantSince.Add(longestPause))
+}
+
+// settleDoubt decides whether a process that has vanished after its first minute has crashed. If only another version
+// follows it, a deploy has probably killed it.
+func settleDoubt(streak *state.CrashStreak, workers []*state.Peer) {
+	last := &streak.Last
+	followsAlike := func(p *state.Peer) bool {
+		return (p.Version() == last.Version || p.Version() == "") && !p.ProcessStart().Before(last.EndedAt)
+	}
+	replaces := func(p *state.Peer) bool { return p.Version() != last.Version && p.ProcessStart().After(last.BeganAt) }
+	switch {
+	case !streak.Doubtful:
+	case slices.ContainsFunc(workers, followsAlike):
+		streak.Doubtful = false
+	case slices.ContainsFunc(workers, replaces):
+		withdrawLastCrash(streak)
+	}
 }
 
 // goneAt returns the time by which a scheduler would have restarted the crashed version. After a failover, it allows
@@ -87,11 +112,11 @@ func reachedOrSchedule(d *state.Draft, streak *state.CrashStreak, at time.Time) 
 	return !at.After(d.Now)
 }
 
-// isStableOrSchedule reports whether a worker has run for a minute since the given time. If not, it schedules the
+// lastsOrSchedule reports whether a worker has kept sending heartbeats until the given time. If not, it schedules the
 // streak's review for when that may have changed.
-func (r Rules) isStableOrSchedule(d *state.Draft, streak *state.CrashStreak, p *state.Peer, since time.Time) bool {
-	return reachedOrSchedule(d, streak, since.Add(state.SteadyAfter)) &&
-		(isStableSince(d, p, since) || reachedOrSchedule(d, streak, r.afterNextHeartbeat(d, p.Group)))
+func (r Rules) lastsOrSchedule(d *state.Draft, streak *state.CrashStreak, p *state.Peer, until time.Time) bool {
+	return reachedOrSchedule(d, streak, until) &&
+		(!d.LastHeard(p).Before(until) || reachedOrSchedule(d, streak, r.afterNextHeartbeat(d, p.Group)))
 }
 
 // afterNextHeartbeat returns a time by which a living worker of a group has sent another heartbeat.
@@ -99,15 +124,12 @@ func (r Rules) afterNextHeartbeat(d *state.Draft, group string) time.Time {
 	return d.Now.Add(r.Timeout(d, group)/3 + 1).UTC()
 }
 
-// isStableSince reports whether a worker has kept sending heartbeats for a minute since the given time. It uses the
-// last heartbeat instead of the current time, because a dead process counts as healthy until its timeout.
-func isStableSince(d *state.Draft, p *state.Peer, since time.Time) bool {
-	return d.LastHeard(p).Sub(since) >= state.SteadyAfter
-}
-
+// anyIsStable reports whether a worker of a version has sent heartbeats for a minute. It uses the last heartbeat
+// instead of the current time, because a dead process counts as healthy until its timeout.
 func anyIsStable(d *state.Draft, workers []*state.Peer, version string) bool {
-	return slices.ContainsFunc(workers,
-		func(p *state.Peer) bool { return p.Version() == version && isStableSince(d, p, p.ProcessStart()) })
+	return slices.ContainsFunc(workers, func(p *state.Peer) bool {
+		return p.Version() == version && d.LastHeard(p).Sub(p.ProcessStart()) >= state.SteadyAfter
+	})
 }
 
 // workersOf returns the healthy workers whose stability would end a streak. If there are many, it returns a sample.

@@ -1,6 +1,7 @@
 package peers
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
@@ -8,7 +9,8 @@ import (
 )
 
 // A workload's dismiss_after says that its subscriptions may come and go. It does not say that the whole group may
-// die. So the orphans of a group's last workers are dismissed too, but their alarm stays if they have crashed:
+// stop, so it dismisses nothing while the group has no work. With min_workers: 0, the orphans of a group's last workers
+// are dismissed too, but their alarm stays if they have crashed:
 //
 //	LastOfGroup is  when
 //	--------------  ----------------------------------------------------------------------------------------
@@ -21,10 +23,26 @@ import (
 // outage of the service, the workers first get time to report.
 func DismissalTime(d *state.Draft, o state.OrphanRef) time.Time {
 	after := d.Workloads.Of(o.Group).DismissAfter
-	if after == 0 || o.Covered() || hasOtherAlarm(&d.State, o.Group, o.Subscription) {
+	if after == 0 || o.Covered() || hasOtherAlarm(&d.State, o.Group, o.Subscription) ||
+		o.Peer.IsWatched() && HasLostItsWork(&d.State, o.Group) {
 		return time.Time{}
 	}
 	return model.Later(o.StoppedAt().Add(after), d.QuietUntil).UTC()
+}
+
+// HasLostItsWork reports whether dismiss_after is suspended, because a group that does not scale to zero has no work.
+func HasLostItsWork(s *state.State, group string) bool {
+	w := s.Workloads.Of(group)
+	return w.DismissAfter > 0 && !w.ScalesToZero() && s.Peers.Orphaned(group) > 0 && !s.HasWork(group)
+}
+
+// missedSince returns from when alert_after counts for an orphan. One that dismiss_after would have ended without an
+// alarm counts only from when the group lost its last work, because that may be the short gap of a deploy.
+func missedSince(d *state.Draft, o state.OrphanRef) time.Time {
+	if w := d.Workloads.Of(o.Group); w.DismissAfter <= w.AlertAfter && HasLostItsWork(&d.State, o.Group) {
+		return model.Later(o.StoppedAt(), cmp.Or(d.Staffings.Of(o.Group).EmptySince, d.Now))
+	}
+	return o.StoppedAt()
 }
 
 // dismissExpired applies dismiss_after to a peer's orphans.

@@ -4,7 +4,8 @@
 // These invariants hold after each ledger entry. state.Peer, state.Drain and state.Orphan have those of their fields.
 //
 //   - A peer has a drain if, and only if, it is draining or terminated.
-//   - Each subscription of a departed peer has an orphan, which may be resolved already.
+//   - Each subscription of a departed peer has an orphan, which may be resolved already, unless the peer is a job's run
+//     that has ended in order.
 //   - orphan.resolved follows only an orphan.detected, and only once for each orphan.
 //   - A message from a replaced process changes neither the status nor the subscriptions of its successor.
 //   - The retention time and the limits never remove a peer with an unresolved orphan.
@@ -55,7 +56,7 @@
 // A resolved orphan has one of these resolutions:
 //
 //	taken_over   another healthy peer reports the subscription
-//	recovered    its own peer is healthy again, and reports the subscription
+//	recovered    its own peer is healthy again, and reports the subscription, or its job has ended in order
 //	dismissed    an operator dismisses it, dismiss_after passes, or its peer has too many dropped subscriptions
 //	removed      its peer's record is removed
 //	paused       an operator has paused the subscription, and it has no owner

@@ -23,7 +23,8 @@ func keepAlarmOf(d *state.Draft, p *state.Peer) {
 		since = p.Since
 	}
 	for o := range p.Episode.Open() {
-		if p.IsWatched() && !hasOtherAlarm(&d.State, p.Group, o.Subscription) {
+		ofJob := d.Jobs.Of(p.Group, o.Subscription) != nil // a job ends with its orphan
+		if p.IsWatched() && (ofJob || !hasOtherAlarm(&d.State, p.Group, o.Subscription)) {
 			since = p.RefTo(o).StoppedAt()
 		}
 	}

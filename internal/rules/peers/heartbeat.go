@@ -13,7 +13,8 @@ import (
 // Unchanged reports whether a heartbeat would change nothing in the peer's record. The coordinator then answers it from
 // memory. The order of its lists means nothing, because a worker may build them from a hash map.
 func Unchanged(p *state.Peer, hb *model.Heartbeat) bool {
-	if p == nil || p.Stuck != nil || hb.OverBus && !p.OverBus || hb.Replacement != p.IsReplacement() {
+	if p == nil || p.Stuck != nil || hb.OverBus && !p.OverBus || hb.Replacement != p.IsReplacement() ||
+		hb.NextRunWithin != p.NextRunWithin {
 		return false
 	}
 	keepsDraining := p.Status == model.StatusDraining && hasWork(hb) && p.WorksInDrain() &&
@@ -69,6 +70,7 @@ func (r Rules) ApplyHeartbeat(d *state.Draft, hb *model.Heartbeat, alive bool, s
 		endStuck(d, &p, nil)
 		supersede(&p, hb.Incarnation, hb.Timestamp)
 		p.Crashes = nil
+		p.Outages = nil
 		// The old process's crash counts now that it has a successor.
 		queueCrash(d, old, r.endOfStale(d, old), slices.Concat(old.Serves, old.Dropped()))
 		p.StartedAt = d.Now.UTC()
@@ -101,6 +103,9 @@ func (r Rules) ApplyHeartbeat(d *state.Draft, hb *model.Heartbeat, alive bool, s
 		r.dropUnreported(d, old, &p)
 		putPeer(d, &p)
 	case p.Drain == nil:
+		if !restarted {
+			countOutage(d, &p)
+		}
 		r.makeHealthy(d, &p, model.EventPeerRecovered)
 	case seen.Newest && r.shouldRejoin(d, &p, hb, &seen):
 		p.UndoneDrain = p.Drain
@@ -126,6 +131,7 @@ func (r Rules) applyReport(d *state.Draft, p *state.Peer, hb *model.Heartbeat, n
 	if newest {
 		p.Reported = hb.Subscriptions
 		p.Labels = hb.Labels
+		p.NextRunWithin = hb.NextRunWithin
 		p.Placement = r.PlacedWorkerFrom(hb)
 		p.Pending = hb.Pending
 		p.HandsOver = handsOver(p, hb)

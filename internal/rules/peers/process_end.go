@@ -59,7 +59,9 @@ func processEndBetween(d *state.Draft, old, p *state.Peer) state.ProcessEnd {
 		lastHeard = model.Later(p.LastSeen, d.PreviousHeartbeat)
 		return processEnd(old, state.Crashed, lastHeard, lastHeard)
 	case p.Drain != nil:
-		return processEnd(old, exitKindOf(p), d.Now, d.Now)
+		end := processEnd(old, exitKindOf(p), d.Now, d.Now)
+		end.Announced = p.AnnouncedFailure()
+		return end
 	}
 	return state.ProcessEnd{How: exitKindOf(old)} // it runs, or has restarted without an incarnation
 }
@@ -92,7 +94,7 @@ func processEnd(p *state.Peer, how state.ExitKind, lastHeard, livedUntil time.Ti
 			OfReplacement: p.IsReplacement(),
 			BeganAt:       p.ProcessStart().UTC(), EndedAt: model.Later(p.ProcessStart(), lastHeard).UTC(),
 		},
-		How: how, ShortLived: how == state.Crashed && livedUntil.Sub(p.ProcessStart()) < state.SteadyAfter,
+		How: how, Lasted: livedUntil.Sub(p.ProcessStart()),
 	}
 }
 

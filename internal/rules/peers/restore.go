@@ -19,7 +19,7 @@ func ForgetRestoredPeers(d *state.Draft) {
 		if old.Cordon == nil {
 			forgetPeer(d, name)
 		} else {
-			putPeer(d, cordonOnlyRecord(old, d.Now.UTC()))
+			putPeer(d, finishedRecord(old, d.Now.UTC()))
 		}
 		if d.Full() {
 			return
@@ -27,9 +27,9 @@ func ForgetRestoredPeers(d *state.Draft) {
 	}
 }
 
-// cordonOnlyRecord returns a record that keeps a worker's cordon, but shows the worker as terminated without work. The
+// finishedRecord returns a record that shows a worker as terminated without work, but keeps its cordon. The
 // next heartbeat under its id makes it healthy again.
-func cordonOnlyRecord(p *state.Peer, now time.Time) *state.Peer {
+func finishedRecord(p *state.Peer, now time.Time) *state.Peer {
 	return &state.Peer{
 		Group: p.Group, ID: p.ID, FirstSeen: p.FirstSeen, LastSeen: p.LastSeen, Labels: p.Labels,
 		Placement: p.Placement,

@@ -209,7 +209,7 @@ func recordExitInRollout(d *state.Draft, old *state.Peer, end *state.ProcessEnd)
 	if old.Transient || old.IsReplacement() || !r.OnNewVersion(old) {
 		return
 	}
-	if r.End == state.RolloutComplete && end.ShortLived && end.EndedAt.Sub(r.EndedAt) <= state.SteadyAfter {
+	if r.End == state.RolloutComplete && end.IsShortLived() && end.EndedAt.Sub(r.EndedAt) <= state.SteadyAfter {
 		r = reopenRollout(d, r, r.MovedAt)
 	}
 	switch {
@@ -298,9 +298,10 @@ func abandonRollout(d *state.Draft, r *state.Rollout, reason string) {
 func endRollout(d *state.Draft, r *state.Rollout, end state.RolloutEnd, at time.Time) {
 	r.End = end
 	r.EndedAt = at
-	gaps := longestGaps(&d.State, r.Group, d.EndedWatchedRuns(), r.BeganAt, d.Now)
-	r.LongestGap = state.LongestGap(gaps)
-	for _, gap := range gaps {
+	handovers := findHandovers(&d.State, r.Group, d.EndedWatchedRuns(), r.BeganAt, d.Now)
+	r.LongestGap = state.LongestGap(handovers.Gaps)
+	r.LongestOverlap = handovers.LongestOverlap
+	for _, gap := range handovers.Gaps {
 		d.RecordGap(r, gap)
 	}
 }

@@ -32,25 +32,34 @@ func CountCrashedRuns(s *state.State, group string, since time.Time, byVersion m
 	}
 }
 
-// Gaps returns the watched subscriptions of a group with the longest gaps, among those that are open now or have ended
-// since a time. Its cost grows with the group's workers and history.
-func Gaps(s *state.State, group string, since, now time.Time) []state.WorkGap {
-	return longestGaps(s, group, nil, since, now)
+// Handovers says how well a group's watched subscriptions have passed from one worker to the next.
+type Handovers struct {
+	// Gaps has the subscriptions with the longest gaps, including the gaps that are still open.
+	Gaps []state.WorkGap
+	// LongestOverlap is the longest time for which two workers ran one subscription, until one of them stopped.
+	LongestOverlap time.Duration
+}
+
+// HandoversSince returns a group's handovers since a time. Its cost grows with the group's workers and history.
+func HandoversSince(s *state.State, group string, since, now time.Time) Handovers {
+	return findHandovers(s, group, nil, since, now)
 }
 
 // recentRuns collects a subscription's runs, from the current ones back to the first that ended before a given time.
 type recentRuns struct {
-	runs    []state.Run
+	runs []state.Run
+	// spans has the times in which those runs are known to have been going. That of an open run has no end.
+	spans   []span
 	records int
 	record  string
 	// complete is true once enough runs were collected, so that older records can be skipped.
 	complete bool
 }
 
-// longestGaps is like Gaps, but also takes the runs that end in the current ledger entry, and are not stored yet.
-func longestGaps(
-	s *state.State, group string, unstored []state.RunSet, since, now time.Time,
-) (longest []state.WorkGap) {
+type span struct{ from, to time.Time }
+
+// findHandovers also takes the runs that end in the current ledger entry, and are not stored yet.
+func findHandovers(s *state.State, group string, unstored []state.RunSet, since, now time.Time) (h Handovers) {
 	later := returnedProcesses{}
 	open := slices.DeleteFunc(slices.Clone(unstored), func(set state.RunSet) bool { return set.Group != group })
 	for i := range open {
@@ -73,7 +82,7 @@ func longestGaps(
 		for i, sub := range set.Subscriptions {
 			if set.End != "" || bySub[sub] != nil {
 				bySub[sub] = cmp.Or(bySub[sub], &recentRuns{})
-				bySub[sub].runs = append(bySub[sub].runs, set.Run(i))
+				bySub[sub].collect(&set, i)
 			}
 		}
 	}
@@ -82,7 +91,28 @@ func longestGaps(
 		if row := s.Row(group, sub); row == state.RowWithoutWorker || row == state.RowUnserved {
 			gap = max(gap, now.Sub(stopped))
 		}
-		longest, _ = state.WithGap(longest, state.WorkGap{Subscription: sub, Length: gap})
+		h.Gaps, _ = state.WithGap(h.Gaps, state.WorkGap{Subscription: sub, Length: gap})
+		h.LongestOverlap = max(h.LongestOverlap, longestOverlapOf(recent.spans, since))
+	}
+	return h
+}
+
+func (r *recentRuns) collect(set *state.RunSet, i int) {
+	run := set.Run(i)
+	r.runs = append(r.runs, run)
+	r.spans = append(r.spans, span{run.ReadyAt, model.Earlier(run.EndedAt, cmp.Or(set.HeardAt, run.EndedAt))})
+}
+
+// longestOverlapOf returns the longest time that a run which began since a time has shared with an earlier one. An
+// earlier run counts only once it has ended, because a killed process seems to run until its timeout.
+func longestOverlapOf(spans []span, since time.Time) (longest time.Duration) {
+	slices.SortFunc(spans, func(a, b span) int { return a.from.Compare(b.from) })
+	var earlierUntil time.Time
+	for _, run := range spans {
+		if !run.from.Before(since) && earlierUntil.After(run.from) {
+			longest = max(longest, model.Earlier(earlierUntil, cmp.Or(run.to, earlierUntil)).Sub(run.from))
+		}
+		earlierUntil = model.Later(earlierUntil, run.to)
 	}
 	return longest
 }
@@ -95,7 +125,7 @@ func (r *recentRuns) add(record string, set *state.RunSet, i int, since time.Tim
 		r.record = record
 		r.records++
 	}
-	r.runs = append(r.runs, set.Run(i))
+	r.collect(set, i)
 	// A timeout is recorded well after the run's end, so an older record can have a run that ended later.
 	timedOut := set.End == model.RunCrashed || set.End == model.RunCutOff
 	r.complete = r.complete || set.EndedAt.Before(since) && !timedOut

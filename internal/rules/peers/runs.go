@@ -88,6 +88,12 @@ func endRuns(
 	default:
 		set.End = model.RunRemoved
 	}
+	if p != nil && p.Drain != nil && p.Drain.FinishedAt.IsZero() {
+		set.HeardAt = p.Drain.ReceivedAt
+		if len(p.Reported) > 0 {
+			set.HeardAt = model.Later(set.HeardAt, d.LastHeard(p)).UTC()
+		}
+	}
 	if old.Transient && set.End == model.RunDrained {
 		return nil
 	}

@@ -45,6 +45,10 @@ func (r Rules) ApplyShutdown(
 		recordReplacedShutdown(d, n)
 		return model.OutcomeIgnoredStale, nil
 	}
+	if isUnheardRun(old, n) {
+		old = r.beginUnheardRun(d, old, n)
+		p = *old
+	}
 	// Cap the deadline at --max-drain from now. The request's validation checks only the drain's length, not when it
 	// starts.
 	drain.Deadline = model.Representable(model.Earlier(deadline(d, n, drain, clock), r.latestDeadline(d))).UTC()
@@ -81,6 +85,7 @@ func (r Rules) ApplyShutdown(
 	drain.AfterTimeout = old.TimedOut() && !old.LastSeen.IsZero()
 	drain.StoppedAt = stoppedBefore(old, n)
 	p.Drain = drain
+	recordJobEnd(d, old, &p, n, outcome)
 	if finished {
 		markFinished(d, &p)
 	}

@@ -28,9 +28,14 @@ func WhyNotComplete(s *state.State, group, version string, heard func(*state.Pee
 		return "a worker that reports " + x.Subscription
 	}
 	for _, streak := range append(s.Crashes.Loops(group).First(1), s.Crashes.WorstOnVersion(group, version)) {
-		if streak != nil {
-			return fmt.Sprintf("a worker to last for %s, because %s", state.SteadyAfter, streak.Sentence())
+		if streak == nil {
+			continue
 		}
+		needed := state.SteadyAfter
+		if streak.IsLoop() && streak.Last.Version == version {
+			needed = streak.EndsAfter(s.Workloads.Of(group).AlertAfter).Round(time.Second)
+		}
+		return fmt.Sprintf("a worker to last for %s, because %s", needed, streak.Sentence())
 	}
 	for _, p := range s.Peers.All(group) {
 		switch {

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/rules/notify"
 	"github.com/coordsvc/coordsvc/internal/rules/peers"
 	"github.com/coordsvc/coordsvc/internal/rules/takeover"
 	"github.com/coordsvc/coordsvc/internal/state"
@@ -28,16 +29,17 @@ func (o *placementUpdate) updateAlarm(events *eventBatch) {
 			starting = true
 		}
 	}
+	job := o.d.Jobs.Of(o.Group, o.Subscription)
 	switch {
 	case o.Pause != nil:
 		o.endAlarm(events, "paused")
 	case o.isRemovedMember():
 		o.endAlarm(events, "retired")
-	case served || o.Retired:
+	case served || o.Retired || job.IsIdle():
 		o.endAlarm(events, "served")
 	case !o.Unserved:
 		o.DownSince = cmp.Or(o.DownSince, o.outageBegan())
-		if HasOrphanAlarm(&o.d.State, o.Placement) {
+		if job != nil || HasOrphanAlarm(&o.d.State, o.Placement) { // those have their own alarm
 			return
 		}
 		due := model.Later(o.alarmAt(starting), o.d.QuietUntil)
@@ -45,9 +47,18 @@ func (o *placementUpdate) updateAlarm(events *eventBatch) {
 		runsAgain := o.Phase == model.PhaseServing || finishes
 		if !runsAgain && !o.waitsUntil(due, "The alarm subscription.unserved is raised, unless it runs by then.") {
 			o.Unserved = true
-			events.add(o.key(), model.EventSubscriptionUnserved, Obstacle(&o.d.State, o.Placement))
+			o.SilencedOwner = o.silencedOwner()
+			events.addFor(o.SilencedOwner, o.key(), model.EventSubscriptionUnserved, Obstacle(&o.d.State, o.Placement))
 		}
 	}
+}
+
+// silencedOwner returns the worker whose loss has caused the outage, if a silence is meant for that worker.
+func (o *placementUpdate) silencedOwner() string {
+	if p := peers.PeerWithOrphan(o.d, o.key()); p != nil && !o.Failed() && notify.SilencesWorker(o.d, o.key(), p.ID) {
+		return p.ID
+	}
+	return ""
 }
 
 // outageBegan returns now, or when the work stopped if it is being declared while it is an orphan.
@@ -64,8 +75,7 @@ func (o *placementUpdate) outageBegan() time.Time {
 func HasOrphanAlarm(s *state.State, x *state.Placement) bool {
 	p := s.Peers.OrphanOwner(x.Group, x.Subscription)
 	return p.IsWatched() && p.Episode.Find(x.Subscription).State != model.OrphanResolved &&
-		!s.Crashes.Of(x.Group, x.Subscription).IsLoop() &&
-		s.PeerAlarms.Of(x.Group, p.ID, model.EventSubscriptionOrphaned).Covers(x.Subscription)
+		peers.AlarmOutlastsDeclaring(s, s.PeerAlarms.Of(x.Group, p.ID, model.EventSubscriptionOrphaned), x.Subscription)
 }
 
 // isProgress reports whether a save, which has turned old into c, shows that work gets done. A step must succeed for
@@ -135,8 +145,9 @@ func (o *placementUpdate) excludeStopFromDowntime() {
 
 func (o *placementUpdate) endAlarm(events *eventBatch, reason string) {
 	if o.Unserved {
-		events.add(o.key(), model.EventSubscriptionServed, reason)
+		events.addFor(o.SilencedOwner, o.key(), model.EventSubscriptionServed, reason)
 	}
+	o.SilencedOwner = ""
 	o.DownSince = time.Time{}
 	o.StartEndedAt = time.Time{}
 	o.Unserved = false
@@ -181,14 +192,21 @@ type batchedEvent struct {
 }
 
 func (b *eventBatch) add(k model.SubscriptionKey, kind model.EventType, reason string) {
+	b.addFor("", k, kind, reason)
+}
+
+// addFor is like add, for an event that names a worker.
+func (b *eventBatch) addFor(worker string, k model.SubscriptionKey, kind model.EventType, reason string) {
 	if n := len(*b); n > 0 {
-		if last := &(*b)[n-1]; last.kind == kind && last.data.Group == k.Group && last.data.Reason == reason {
+		last := &(*b)[n-1]
+		if last.kind == kind && last.data.Group == k.Group && last.data.Reason == reason &&
+			last.data.InstanceID == worker {
 			last.data.Subscriptions = append(last.data.Subscriptions, k.Subscription)
 			return
 		}
 	}
 	*b = append(*b, batchedEvent{kind, model.EventData{
-		Group: k.Group, Subscriptions: []string{k.Subscription}, Reason: reason,
+		Group: k.Group, InstanceID: worker, Subscriptions: []string{k.Subscription}, Reason: reason,
 	}})
 }
 

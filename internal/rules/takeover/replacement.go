@@ -17,6 +17,7 @@ import (
 //	the subscription's former worker                                       a replacement starts
 //	---------------------------------------------------------------------  ------------------------------
 //	left no open orphan, or the work is placed, paused or claimed          never
+//	was a run of a job                                                     never
 //	was a replacement whose program has ended by itself (graceful)         never
 //	was a replacement that failed, or the second in a row to crash early   after the alarm
 //	crashed, failed or was preempted, as a replacement that hands back is  as soon as it has stopped
@@ -109,6 +110,8 @@ func decideSubscription(d *state.Draft, k model.SubscriptionKey) model.Replaceme
 		return notNeeded("is claimed by " + claim.Holder)
 	case !former.IsWatched(), peers.IsOffered(&d.State, k.Group, k.Subscription), claimObstacle(&d.State, k) != nil:
 		return notNeeded("is placed by coordsvc, or paused")
+	case d.Jobs.Of(k.Group, k.Subscription) != nil:
+		return notNeeded("belongs to a job, whose scheduler starts its runs")
 	case former.IsReplacement() && !lost && leftWith(former, model.IntentGraceful):
 		return notNeeded("had a replacement whose program has finished")
 	case !lost && !former.IsReplacement() && settings.DismissAfter > 0:

@@ -1,0 +1,95 @@
+package peers
+
+import (
+	"cmp"
+	"reflect"
+	"slices"
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/rules/notify"
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+// maxLostNamed limits the workers in subscription.understaffed.
+const maxLostNamed = 100
+
+// UpdateStaffing records since when a group has had no work or too few workers, and raises and ends
+// subscription.understaffed.
+func UpdateStaffing(d *state.Draft) {
+	for group := range d.DirtyStaffing() {
+		updateStaffing(d, group)
+		if d.Full() {
+			return
+		}
+	}
+	for r := range state.WhileRoom(d, d.Staffings.Due(d.Now)) {
+		updateStaffing(d, r.Group)
+	}
+}
+
+func updateStaffing(d *state.Draft, group string) {
+	old := d.Staffings.Of(group)
+	next := state.Staffing{Group: group}
+	if HasLostItsWork(&d.State, group) {
+		next.EmptySince = cmp.Or(old.EmptySince, d.Now.UTC())
+	}
+	if needed := d.Workloads.Of(group).MinWorkers; needed != nil && d.Staff(group) < *needed {
+		next.ShortSince = cmp.Or(old.ShortSince, d.Now.UTC())
+		if due := understaffedAt(d, group, next.ShortSince); old.Missing == 0 && due.After(d.Now) {
+			next.Due = due.UTC()
+		} else {
+			next.Missing = *needed - d.Staff(group)
+			next.Lost = old.Lost
+		}
+	}
+	switch {
+	case next.Missing > old.Missing:
+		next.Lost = lastLost(&d.State, group, next.Missing)
+		d.Emit(model.EventSubscriptionUnderstaffed,
+			model.EventData{Group: group, Peers: next.Lost, Reason: notify.DescribeShortage(&d.State, group)})
+	case next.Missing == 0 && old.Missing > 0:
+		d.Emit(model.EventSubscriptionUnderstaffedEnded, model.EventData{Group: group, Peers: old.Lost})
+	}
+	switch {
+	case reflect.DeepEqual(old, next):
+	case next.EmptySince.IsZero() && next.ShortSince.IsZero():
+		d.PutStaffing(group, nil)
+	default:
+		d.PutStaffing(group, &next)
+	}
+}
+
+// understaffedAt returns when a shortage raises its alarm. A rollout that keeps moving postpones that, because it may
+// lack a worker from its first step to its last.
+func understaffedAt(d *state.Draft, group string, since time.Time) time.Time {
+	due := model.Later(since.Add(d.Workloads.Of(group).AlertAfter), d.QuietUntil)
+	if r := d.CurrentRollout(group); r != nil {
+		due = model.Later(due, r.MovedAt.Add(OnHoldAfter))
+	}
+	return due
+}
+
+// lastLost returns the ids of the n workers that have left their work last. It returns nil if it cannot name that many,
+// so that a silence for some workers covers no shortage that they do not explain.
+func lastLost(s *state.State, group string, n int) (ids []string) {
+	leftAt := map[*state.Peer]time.Time{}
+	var lost []*state.Peer
+	for _, p := range s.Peers.All(group) {
+		if !p.IsStaff() && !p.HasFinishedJob() && (p.Episode != nil || len(p.Drops) > 0) {
+			lost = append(lost, p)
+			leftAt[p] = p.LastSeen
+			if p.Gone() {
+				leftAt[p] = p.Since
+			}
+		}
+	}
+	if n > min(len(lost), maxLostNamed) {
+		return nil
+	}
+	slices.SortStableFunc(lost, func(a, b *state.Peer) int { return leftAt[b].Compare(leftAt[a]) })
+	for _, p := range lost[:n] {
+		ids = append(ids, p.ID)
+	}
+	return ids
+}
