@@ -75,6 +75,7 @@ func (f *groupFolder) fold(groups []query.GroupSummary) []query.GroupSummary {
 		rest.Health.Level = max(rest.Health.Level, g.Health.Level)
 		rest.Health.Problems = append(rest.Health.Problems, g.Health.Problems...)
 		rest.Health.Tally = rest.Health.Tally.Plus(g.Health.Tally)
+		rest.Health.Problems = append(rest.Health.Problems, g.Health.Problems...)
 		rest.AddPeers(&g)
 		rest.Stalled += g.Stalled
 		rest.InCrashLoops += g.InCrashLoops
@@ -176,7 +177,14 @@ func stateGauges() []stateGauge {
 			"coordsvc_orphans_open", "Open orphans, including orderly handovers, by group.",
 			byGroup(func(g *query.GroupSummary) int { return g.OpenOrphans }),
 		},
-		{"coordsvc_group_alarms", "Subscriptions or workers with an open alarm, by group and type.", showGroupAlarms},
+		{
+			"coordsvc_peers_missing", "Workers that a group lacks for its min_workers, once the alarm is raised.",
+			byGroup(alarmed(model.EventSubscriptionUnderstaffed)),
+		},
+		{
+			"coordsvc_subscriptions_orphaned", "Subscriptions with the alarm subscription.orphaned, by group.",
+			byGroup(alarmed(model.EventSubscriptionOrphaned)),
+		},
 		{"coordsvc_subscriptions", "Placed and watched subscriptions, by group and condition.", showTally},
 		{
 			"coordsvc_subscriptions_crash_looping", "Watched subscriptions whose workers keep crashing, by group.",

@@ -3,6 +3,8 @@ package telemetry
 import (
 	"go.opentelemetry.io/otel/attribute"
 
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/query"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -21,12 +23,14 @@ func showTally(s *State, show observeFunc) {
 	}
 }
 
-// showGroupAlarms records how many subscriptions or workers each of a group's open alarms counts.
-func showGroupAlarms(s *State, show observeFunc) {
-	for i := range s.Groups {
-		g := &s.Groups[i]
-		for _, t := range g.Health.Problems {
-			show(int64(t.Count), attribute.String("group", g.Group), attribute.String("type", string(t.Event)))
+// alarmed returns a function that counts a group's subscriptions or workers with one kind of open alarm.
+func alarmed(kind model.EventType) func(*query.GroupSummary) int {
+	return func(g *query.GroupSummary) (n int) {
+		for i := range g.Health.Problems {
+			if t := &g.Health.Problems[i]; t.Event == kind {
+				n += t.Count
+			}
 		}
+		return n
 	}
 }

@@ -25,6 +25,7 @@ describe() {
 	baseline) inputs=(testdata/released/*/source.tar.gz) && recipe=(baseline "${inputs[0]}") ;;
 	python) from=PyPI recipe=(venv "$requirements-dev.txt") inputs=("$requirements-dev.txt") ;;
 	mkdocs) from=PyPI inputs=(internal/tools/site/requirements.txt) && recipe=(venv "${inputs[0]}") ;;
+	celery) from=PyPI inputs=(test/e2e/testdata/celery/requirements.txt) && recipe=(venv "${inputs[0]}") ;;
 	psycopg) from=PyPI inputs=(test/load/testdata/steps/requirements.txt) && recipe=(venv "${inputs[0]}") ;;
 	python313) from="PyPI, and conda-forge without python3.13" recipe=(python313) inputs=("$requirements"-*.txt) ;;
 	generators/python) from=PyPI recipe=(python_generator) inputs=(test/e2e/clients/python/requirements.txt) ;;

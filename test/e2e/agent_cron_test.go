@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"strings"
+	"syscall"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -51,6 +52,47 @@ func TestAFailedJobIsReportedAsFailed(t *testing.T) {
 		assert.Equal(t, "health_failure", shutdown["intent"], id)
 		assert.Equal(t, object{"exit_code": 3.0}, shutdown["metadata"], id)
 	}
+}
+
+func TestAJobsRunCountsAsGoodOnlyWithExitCodeZero(t *testing.T) {
+	t.Parallel()
+	s := serve(t, t.TempDir())
+	for name, c := range map[string]struct {
+		script, state, cause string
+	}{
+		"good":    {"exit 0", "idle", "last succeeded"},
+		"bad":     {"exit 3", "failing", "with exit code 3"},
+		"stopped": {"echo up; sleep 60", "failing", "with exit code 143"},
+	} {
+		for job, flags := range map[string][]string{
+			name: {"--subscriptions", name}, name + "-once": {"--elect", name + "-once", "--once"},
+		} {
+			w := wrap(t, s.url, job, c.script, append(flags, "--next-run-within", "1h")...)
+			if name == "stopped" {
+				w.awaitLine("up")
+				w.signal(syscall.SIGTERM)
+			}
+			w.awaitExit()
+			subscription := s.get("/v1/groups/default/subscriptions/" + job)
+			assert.Equal(t, c.state, subscription["state"], job)
+			assert.Contains(t, subscription["cause"], c.cause, job)
+		}
+	}
+	assert.Len(t, s.events("orphan.detected"), 4, "a good run leaves no orphan")
+}
+
+func TestAJobsAgentDeliversItsResultAfterAnOutage(t *testing.T) {
+	t.Parallel()
+	s := serve(t, t.TempDir())
+	proxy := loopback.NewProxy(t, strings.TrimPrefix(s.url, "http://"))
+	proxy.Cut()
+	w := wrap(t, "http://"+proxy.Addr(), "a", "true", "--subscriptions", "backup", "--next-run-within", "1h")
+	eventually(t, "it has tried for longer than another agent would",
+		func() bool { return strings.Count(w.stderr(), "shutdown notification not accepted") > 8 })
+	proxy.Restore()
+	code, _ := w.awaitExit()
+	assert.Zero(t, code)
+	assert.Equal(t, "idle", s.get("/v1/groups/default/subscriptions/backup")["state"])
 }
 
 func TestTheAgentNamesTheProxyOfItsEnvironmentInAnError(t *testing.T) {

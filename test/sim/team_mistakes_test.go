@@ -31,6 +31,14 @@ var teamMistakes = []mistake{
 		"an idle old worker holds up a rollout", "rules/peers/verdict.go",
 		"since, 1) != nil", "since, 1) != nil || other != version",
 	},
+	{
+		"dismiss_after ends the alarm of a group without work", "rules/peers/dismiss_after.go",
+		" && !s.HasWork(group)", " && false",
+	},
+	{"a minute of life proves success", "state/peer_crashes.go", "2*c.LongestRun", "0"},
+	{"outages do not add up", "rules/peers/alarm.go", "	a.findFlapping(p)\n", ""},
+	{"too few workers raise no alarm", "rules/peers/staffing.go", "d.Staff(group) < *needed", "false"},
+	{"a job raises no alarm", "rules/peers/alarm.go", "			a.findJobs()\n", ""},
 	{"a broken chat raises no alarm", "rules/order.go", "		notify.AnnounceBrokenWebhooks,\n", ""},
 }
 

@@ -98,7 +98,7 @@ func tiers() []tier {
 	const (
 		all     = "./..."
 		engines = "postgresql pgbouncer rabbitmq rabbitmq-server redis-server maven default-jdk-headless openssl " +
-			"procps curl haproxy nginx prometheus amqp-tools python3-pika consul kafka zookeeper etcd kubernetes " +
+			"procps curl haproxy nginx prometheus amqp-tools python3-pika celery consul kafka zookeeper etcd kubernetes " +
 			"python313"
 		clients = "nodejs npm default-jdk-headless maven libpostgresql-jdbc-java python3-pip openssl curl postgresql " +
 			"haproxy procps consul node python python313 generators/python generators/typescript baseline"

@@ -235,7 +235,7 @@ groups:
       # A job that hangs has no orphan, and neither has a flapping worker between its outages.
       - alert: CoordsvcWorkNotDone
         expr: >-
-          max by (job, namespace, group) (coordsvc_group_alarms{type="subscription.orphaned"}) > 0
+          max by (job, namespace, group) (coordsvc_subscriptions_orphaned) > 0
           and max by (job, namespace, group) (coordsvc_peers{status="healthy"}) > 0
           unless max by (job, namespace, group) (coordsvc_orphans_open > 0 or coordsvc_subscriptions_crash_looping > 0)
         for: 5m
@@ -247,7 +247,7 @@ groups:
           dashboard_path: /groups?group={{ $labels.group | urlquery }}
 
       - alert: CoordsvcWorkersMissing
-        expr: max by (job, namespace, group) (coordsvc_group_alarms{type="subscription.understaffed"}) > 0
+        expr: max by (job, namespace, group) (coordsvc_peers_missing) > 0
         labels: { severity: critical }
         annotations:
           summary: "{{ $value }} workers of {{ $labels.group }} are missing."

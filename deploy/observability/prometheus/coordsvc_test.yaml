@@ -512,8 +512,8 @@ tests:
     interval: 15s
     input_series:
       - { series: 'up{job="coordsvc", instance="coordsvc-1:8080"}', values: '1x320' }
-      - { series: 'coordsvc_group_alarms{job="coordsvc", instance="coordsvc-1:8080", group="orders", type="subscription.understaffed"}', values: '_x80 3x120 stale' }
-      - { series: 'coordsvc_group_alarms{job="coordsvc", instance="coordsvc-1:8080", group="jobs", type="subscription.orphaned"}', values: '_x80 1x120 stale' }
+      - { series: 'coordsvc_peers_missing{job="coordsvc", instance="coordsvc-1:8080", group="orders"}', values: '0x80 3x120 0x120' }
+      - { series: 'coordsvc_subscriptions_orphaned{job="coordsvc", instance="coordsvc-1:8080", group="jobs"}', values: '0x80 1x120 0x120' }
       - { series: 'coordsvc_peers{job="coordsvc", instance="coordsvc-1:8080", group="jobs", status="healthy"}', values: '1x320' }
     alert_rule_test:
       - alertname: CoordsvcWorkersMissing

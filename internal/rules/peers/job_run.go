@@ -65,7 +65,7 @@ func DescribeJob(job *state.Job, now time.Time) string {
 	var trouble string
 	switch job.Trouble {
 	case "":
-		return success + ", and its next run is due within " + spelling.Age(job.NextRunBy().Sub(now))
+		return success + ", and its next run is due in " + spelling.Age(job.NextRunBy().Sub(now))
 	case state.JobMissed:
 		trouble = "has missed a run"
 	case state.JobOverran:

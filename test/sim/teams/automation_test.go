@@ -50,7 +50,7 @@ func (d *day) withMoreLosses(drawn action) action {
 	if !d.Automation.On || dice.chance(60) {
 		return drawn
 	}
-	return oneOf(dice, slices.DeleteFunc(actions(), func(a action) bool { return a.clean })...)
+	return oneOf(dice, slices.DeleteFunc(d.possibleActions(), func(a action) bool { return a.clean })...)
 }
 
 // fault is how the automation's receiver misbehaves.

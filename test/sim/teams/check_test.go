@@ -1,6 +1,8 @@
 package teams
 
 import (
+	"cmp"
+	"fmt"
 	"regexp"
 	"slices"
 	"strings"
@@ -31,69 +33,81 @@ func (d *day) whileUnwell() time.Duration {
 // check compares what ran with what the receivers got.
 func (d *day) check() {
 	for _, o := range d.outages() {
-		if !d.cannotKnow(&o) {
-			d.checkNeverSilent(&o)
-			d.checkNoFalseEnd(&o)
+		if o.due.Add(onTime).Before(o.to) {
+			d.checkOutage(o, d.findFalseEnd(&o))
 		}
 	}
 	d.checkStatements()
-	d.checkVerdicts()
 	for _, loop := range d.crashLoops {
 		d.checkCrashLoop(loop)
 	}
 	for i := range d.episodes {
-		if e := &d.episodes[i]; e.action.clean && e.surrounding.routine && !d.mustPage(e) {
-			d.checkNoFalsePage(e)
+		e := &d.episodes[i]
+		d.checkNotAbandoned(e)
+		if e.action.clean && e.surrounding.routine {
+			d.census.count(cleanEpisodes)
+			d.excuseEpisode(e, cmp.Or(d.findFalsePage(e), d.findWrongVerdict(e)))
 		}
 	}
 }
 
-func (d *day) checkNeverSilent(o *outage) {
+// checkOutage demands an alarm for an outage. other is a further complaint about it, or "".
+func (d *day) checkOutage(o outage, other string) {
+	d.census.count(outagesDue)
+	d.excuseOutage(&o, cmp.Or(d.findSilence(&o), other))
+	if len(d.disturbancesOf(&o)) > 0 {
+		o.whileUnwell = true
+		d.excuseOutage(&o, d.findLackOfAnySign(&o))
+	}
+}
+
+// findSilence describes when the chat should have shown an alarm for an outage, and did not. It returns "" if it did.
+func (d *day) findSilence(o *outage) string {
 	knownFrom := o.due.Add(onTime)
-	for _, e := range d.episodes {
-		if !e.surrounding.well && e.disturbed.overlaps(period{o.from.Add(-d.Timeout), knownFrom}) {
-			d.checkSomeSign(o)
-			knownFrom = model.Later(knownFrom, e.disturbed.to.Add(d.longestDelay()+catchUp))
-			if e.surrounding.name == "a failing chat" { // a disabled webhook does not get what it has missed
-				return
-			}
-		}
+	for _, e := range d.disturbancesOf(o) {
+		knownFrom = model.Later(knownFrom, e.disturbed.to.Add(d.longestDelay()+catchUp+o.repeats))
 	}
 	for t := knownFrom; t.Before(o.to); t = t.Add(time.Second) {
 		if !d.receivers.knowsWorkIsDown(t) {
-			d.t.Errorf("silent: %s is down from %s to %s, and due at %s, but at %s the chat shows no such alarm",
+			return fmt.Sprintf("silent: %s is down from %s to %s, and due at %s, but at %s the chat shows no such alarm",
 				o.what, d.clock(o.from), d.clock(o.to), d.clock(o.due), d.clock(t))
-			return
 		}
 	}
+	return ""
 }
 
-// checkSomeSign is for an outage during which coordsvc or its receivers were not well.
-func (d *day) checkSomeSign(o *outage) {
+// disturbancesOf returns the episodes in which coordsvc or its receivers were not well before an outage was due.
+func (d *day) disturbancesOf(o *outage) []episode {
+	return slices.DeleteFunc(slices.Clone(d.episodes), func(e episode) bool {
+		return e.surrounding.well || !e.disturbed.overlaps(period{o.from.Add(-d.Timeout - d.Period), o.due.Add(onTime)})
+	})
+}
+
+// findLackOfAnySign is for an outage during which coordsvc or its receivers were not well.
+func (d *day) findLackOfAnySign(o *outage) string {
 	limit := o.due.Add(d.whileUnwell())
-	if o.to.Before(limit.Add(monitorGrace)) {
-		return
-	}
 	for t := o.from; !t.After(limit); t = t.Add(time.Second) {
 		if len(d.receivers.openAt(t)) > 0 {
-			return
+			return ""
 		}
 	}
-	if d.receivers.longestSilence(period{o.from, limit.Add(monitorGrace)}) < monitorGrace {
-		d.t.Errorf("silent: %s is down from %s and due at %s, but by %s the chat knows nothing, and the pings go on",
-			o.what, d.clock(o.from), d.clock(o.due), d.clock(limit))
+	if d.receivers.longestSilence(period{o.from, limit.Add(monitorGrace)}) >= monitorGrace {
+		return ""
 	}
+	return fmt.Sprintf("silent: %s is down from %s to %s, and due at %s, but by %s the chat knows nothing, and the "+
+		"pings go on", o.what, d.clock(o.from), d.clock(o.to), d.clock(o.due), d.clock(limit))
 }
 
-// checkNoFalseEnd ignores an outage's last moments, because its workers return one by one.
-func (d *day) checkNoFalseEnd(o *outage) {
+// findFalseEnd ignores an outage's last moments, because its workers return one by one.
+func (d *day) findFalseEnd(o *outage) string {
 	for _, m := range d.receivers.all() {
 		ends := !m.fires() && saysWorkIsDown(m.alarm()) && !d.receivers.knowsWorkIsDown(m.at)
 		if ends && (period{o.due, o.to.Add(-onTime)}).contains(m.at) {
-			d.t.Errorf("false end: %s is down from %s to %s, but at %s the chat says %q",
+			return fmt.Sprintf("false end: %s is down from %s to %s, but at %s the chat says %q",
 				o.what, d.clock(o.from), d.clock(o.to), d.clock(m.at), m.Text)
 		}
 	}
+	return ""
 }
 
 var silentFor = regexp.MustCompile(`Cause: (\S+) [^.]*stopped sending heartbeats (?:at least )?(\d+) (s|min) ago`)
@@ -122,13 +136,14 @@ func (d *day) checkStatements() {
 	}
 }
 
-func (d *day) checkNoFalsePage(e *episode) {
+func (d *day) findFalsePage(e *episode) string {
 	messages := d.receivers.all()
 	if i := slices.IndexFunc(messages, func(m message) bool { return m.fires() && e.contains(m.at) }); i >= 0 {
-		d.t.Errorf("false page for %s with %s, at %s: %q",
+		return fmt.Sprintf("false page for %s with %s, at %s: %q",
 			e.action.name, e.surrounding.name, d.clock(messages[i].at), messages[i].Text)
 	}
 	if silence := d.receivers.longestSilence(e.period); silence >= monitorGrace {
-		d.t.Errorf("false page for %s with %s: no ping for %v", e.action.name, e.surrounding.name, silence)
+		return fmt.Sprintf("false page for %s with %s: no ping for %v", e.action.name, e.surrounding.name, silence)
 	}
+	return ""
 }

@@ -25,8 +25,7 @@ func TestAnHourlyJobPagesOnlyForAMissedRun(t *testing.T) {
 		d.slots[0].terminate()
 		time.Sleep(time.Minute)
 		require.Len(t, d.receivers.all(), 1)
-		assert.Regexp(t, "(?s)task-0 shut down in order .* `coordsvc workload set billing alert_after=90m`.*dismiss_after",
-			d.receivers.all()[0].Text)
+		assert.Regexp(t, "(?s)task-0 shut down in order .*--next-run-within", d.receivers.all()[0].Text)
 
 		d.operate(func(ctx context.Context, r *replica) error {
 			w := model.DefaultWorkload(group)

@@ -38,26 +38,32 @@ func TestWhenWorkStopsAPersonFindsOut(t *testing.T) {
 	end := first + fromEnv("TEAM_SEEDS", 8)
 	var taken atomic.Uint64
 	next := func() uint64 { return first + taken.Add(1) - 1 }
+	census := &census{needed: map[string]int{}}
 	var cores sync.WaitGroup
 	for range runtime.GOMAXPROCS(0) {
 		cores.Go(func() {
 			for seed := next(); seed < end; seed = next() {
 				t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
-					synctest.Test(t, func(t *testing.T) { playDay(t, seed) })
+					synctest.Test(t, func(t *testing.T) { playDay(t, seed, census) })
 				})
 			}
 		})
 	}
 	cores.Wait()
+	if os.Getenv("TEAM_SEEDS") != "" {
+		fmt.Print(census) //nolint:forbidigo // the result of `make teams`
+	}
 }
 
-func playDay(t *testing.T, seed uint64) {
+func playDay(t *testing.T, seed uint64, census *census) {
 	t.Helper()
 	d := newDay(t, seed)
+	d.census = census
 	d.begin()
 	for range episodesPerDay {
 		d.play(d.withMoreLosses(oneOf(d.dice, d.possibleActions()...)), oneOf(d.dice, surroundings()...))
 	}
+	d.job.stop()
 	d.checkAutomation()
 	d.replacements = d.asWorkers(d.replacementRuns())
 	for _, x := range d.automation.dismissals {
@@ -109,7 +115,12 @@ type day struct {
 	unwanted              []period
 	episodes              []episode
 	// In these periods, a version must be failing, or complete beside idle workers.
-	crashLoops, idleBlue []deploy
+	crashLoops []crashLoop
+	idleBlue   []deploy
+	// repeated has the times in which work has kept stopping.
+	repeated []outage
+	job      job
+	census   *census
 
 	logging sync.Mutex
 	log     bytes.Buffer
@@ -125,6 +136,7 @@ func newDay(t *testing.T, seed uint64) *day {
 	}
 	drawRareHabits(dice{rand.New(rand.NewPCG(seed, 2))}, &d.team)
 	drawAutomation(d.automation.dice, &d.team)
+	drawNeeds(dice{rand.New(rand.NewPCG(seed, 3))}, &d.team)
 	return d
 }
 
@@ -148,7 +160,11 @@ func (d *day) begin() {
 		d.service.start(t.Context(), i)
 	}
 	d.running.Go(func() { d.watchRollouts(t.Context()) })
-	d.fillSlots()
+	if d.Period > 0 {
+		d.startCron()
+	} else {
+		d.fillSlots()
+	}
 	time.Sleep(20 * time.Second)
 	d.setUp()
 	time.Sleep(time.Minute)
@@ -159,6 +175,12 @@ func (d *day) declaring(subscriptions bool) func(context.Context, *replica) erro
 	w := model.DefaultWorkload(group)
 	w.AlertAfter = d.AlertAfter
 	w.DismissAfter = d.DismissAfter
+	switch {
+	case d.ScalesToZero:
+		w.MinWorkers = new(0)
+	case d.NeedsAll:
+		w.MinWorkers = &d.Size
+	}
 	if d.SetsUpItself {
 		w.Overrides = model.Overrides{Shared: &d.Shared, HeartbeatTimeout: &d.Timeout}
 	}
@@ -268,7 +290,8 @@ func (d *day) tidyUp() {
 		}
 	}
 	time.Sleep(onTime)
-	if !eventually(3*time.Minute, func() bool { return len(d.receivers.openAt(time.Now())) == 0 }) {
+	const longestProof = 21 * time.Minute // after a crash loop
+	if !eventually(longestProof, func() bool { return len(d.receivers.openAt(time.Now())) == 0 }) {
 		now := time.Now()
 		d.t.Errorf("all work runs, but at %s the chat still shows %v", d.clock(now), d.receivers.openAt(now))
 	}

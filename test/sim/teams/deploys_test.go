@@ -52,6 +52,12 @@ type deploy struct {
 	period
 }
 
+// crashLoop is a version that keeps crashing.
+type crashLoop struct {
+	version string
+	outage
+}
+
 // deployBadVersion starts a worker that keeps crashing, before or after it reports work. Unless it needs an old
 // worker's names, it runs beside the old workers. The team then rolls it back.
 func (d *day) deployBadVersion() {
@@ -76,8 +82,11 @@ func (d *day) deployBadVersion() {
 	// The service dates a crash by the last heartbeat, so the span that it sees may be an interval shorter.
 	spansDelay := func(at time.Time) bool { return at.Sub(crashes[0]) >= d.AlertAfter+d.Timeout/3 }
 	if i := slices.IndexFunc(crashes, spansDelay); i >= 0 {
-		due := crashes[max(i, 2)].Add(d.Timeout + onTime)
-		d.crashLoops = append(d.crashLoops, deploy{d.versionName(), period{due, time.Now()}})
+		due := crashes[max(i, 2)].Add(d.Timeout)
+		d.crashLoops = append(d.crashLoops, crashLoop{d.versionName(), outage{
+			period: period{crashes[0], time.Now()}, what: "the version " + d.versionName(), due: due,
+			repeats: time.Since(crashes[0]), besideOthers: slot == d.Size,
+		}})
 	}
 	delete(d.slots, d.Size)
 	d.version = good

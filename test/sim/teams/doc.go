@@ -5,7 +5,8 @@
 // replicas run with the real elector, writer and webhook sender, on a store whose delay can be set.
 //
 // The checker compares what really ran with what a chat and a ping monitor have received: see check_test.go. What
-// coordsvc cannot know is in one table, in excuses_test.go. verdicts_test.go also reads from the service, to compare
+// coordsvc cannot know is in one table, in excuses_test.go, and `make teams` prints how often each row was needed.
+// verdicts_test.go also reads from the service, to compare
 // the verdicts on rollouts with each other and with what was deployed.
 //
 // Some teams start a replacement for every orphan.detected, with a receiver that fails at times. For them,

@@ -1,9 +1,11 @@
 package teams
 
 import (
+	"fmt"
 	"os"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -34,51 +36,58 @@ func excuses() []excuse {
 		},
 		{
 			when:   "The workload has `dismiss_after`.",
-			result: "Undeclared work raises a lasting alarm only if the group's last workers crash.",
-			remedy: "Declare the subscriptions that must always run.",
+			result: "Lost work counts as a scale-down while other work runs, or with `min_workers: 0`.",
+			remedy: "Set `min_workers`, or declare the work.",
 			hides: func(d *day, o *outage) bool {
-				return d.DismissAfter > 0 && !d.Declared && (!o.ofGroup || !allCrashed(o.left))
+				switch {
+				case d.DismissAfter == 0 || d.Declared || o.ofStaff || o.freezes || len(o.left) == 0:
+					return false
+				case o.ofGroup: // the crash of the last processes raises an alarm even then
+					return d.ScalesToZero && o.repeats == 0 && (!o.ofProcesses || !allCrashed(o.left))
+				}
+				return o.to.Sub(o.from) > d.DismissAfter
 			},
 		},
 		{
-			when:   "Subscriptions go away on purpose, as in a scale-down, or if their names contain the pod's name.",
+			when:   "Subscriptions go away on purpose, as in a scale-down.",
 			result: "They raise an alarm.",
-			remedy: "Don't declare them, and give `dismiss_after` the value of `alert_after`.",
+			remedy: "Don't declare them, and set [`dismiss_after`](../watch.md#set-up-your-group).",
 			pages: func(d *day, e *episode) bool {
 				vanish := d.Naming == namesOfPods || e.action.emptiesGroup || e.action.shrinks && d.Naming != oneQueue
-				return vanish && d.DismissAfter != d.AlertAfter || e.action.emptiesGroup && d.Declared
+				return vanish && d.DismissAfter != d.AlertAfter ||
+					e.action.emptiesGroup && (d.Declared || !d.ScalesToZero)
 			},
 		},
 		{
-			when: "A worker stops, and no shutdown notification arrives.",
-			result: "It counts as a crash, which raises an alarm in a crash loop, " +
-				"or if it was the group's last worker.",
-			remedy: "Send the notification, and retry it.",
+			when:   "Workers send no `version` label, `incarnation`, or final notification.",
+			result: "A crash loop may go unnoticed, and a deploy or an intended exit may raise an alarm.",
+			remedy: "Send all three.",
+			hides: func(d *day, o *outage) bool {
+				return o.repeats > 0 && !o.freezes && (!d.NewIDs && !d.Incarnation || o.besideOthers && !d.Version)
+			},
 			pages: func(d *day, e *episode) bool {
-				return e.action.shrinks && slices.ContainsFunc(d.workersIn(e.period), func(w *worker) bool {
-					return e.contains(w.alive.to) && !w.noticeArrived &&
-						(e.action.emptiesGroup || d.Naming == fixedNames)
-				})
+				mistakesSuccessor := !d.NewIDs && !d.Incarnation && (d.Announces || d.Finishes)
+				seesNoRollout := d.NeedsAll && (!d.Version || e.version == e.versionBefore) && !e.action.shrinks
+				seemsOverdue := d.Announces && d.DrainTimeout == 0 && !d.Finishes && d.Timeout >= d.AlertAfter
+				seemsCrashed := e.action.emptiesGroup && slices.ContainsFunc(d.workersIn(e.period),
+					func(w *worker) bool { return e.contains(w.alive.to) && !w.noticeArrived })
+				return mistakesSuccessor || seesNoRollout || seemsOverdue || seemsCrashed
 			},
 		},
 		{
-			when:   "A worker reports work after its drain's deadline, and then exits without `finished`.",
-			result: "It is `overdue` until its heartbeats time out, which raises an alarm if that takes `alert_after`.",
-			remedy: "Send `drain_timeout_seconds`, and `finished` at the end.",
-			pages: func(d *day, _ *episode) bool {
-				return d.Announces && d.DrainTimeout == 0 && !d.Finishes && d.Timeout >= d.AlertAfter
+			when:   "coordsvc or your chat is unavailable, or coordsvc is out of memory.",
+			result: "A brief outage, or a new worker, may go unnoticed.",
+			remedy: "[Watch coordsvc itself](#watch-coordsvc-itself).",
+			hides: func(d *day, o *outage) bool {
+				refusesWorkers := func(e episode) bool { return e.surrounding.name == fullMemory }
+				return o.whileUnwell && (o.to.Before(o.due.Add(d.whileUnwell()+monitorGrace)) ||
+					o.besideOthers && slices.ContainsFunc(d.disturbancesOf(o), refusesWorkers))
 			},
-		},
-		{
-			when:   "A worker announces its shutdown, and restarts under the same id without an `incarnation`.",
-			result: "The new process may count as the old one, and be `overdue`.",
-			remedy: "Send an `incarnation`.",
-			pages:  func(d *day, _ *episode) bool { return !d.NewIDs && !d.Incarnation && (d.Announces || d.Finishes) },
 		},
 		{
 			when:   "Old and new workers report the same subscription during a rollout.",
 			result: "They raise the alarm `subscription.conflict`.",
-			remedy: "Stop the old worker first, or set `shared_subscriptions`.",
+			remedy: "Stop the old worker first.",
 			pages: func(d *day, e *episode) bool {
 				return e.action.overlaps && d.NewIDs && d.Naming == fixedNames && !d.Shared
 			},
@@ -93,12 +102,49 @@ func allCrashed(workers []*worker) bool {
 	})
 }
 
-func (d *day) cannotKnow(o *outage) bool {
-	return slices.ContainsFunc(excuses(), func(x excuse) bool { return x.hides != nil && x.hides(d, o) })
+// excuseOutage reports a complaint about an outage, unless it is "" or has an excuse.
+func (d *day) excuseOutage(o *outage, complaint string) {
+	d.excuse(complaint, func(x excuse) bool { return x.hides != nil && x.hides(d, o) })
 }
 
-func (d *day) mustPage(e *episode) bool {
-	return slices.ContainsFunc(excuses(), func(x excuse) bool { return x.pages != nil && x.pages(d, e) })
+// excuseEpisode does the same for a clean episode.
+func (d *day) excuseEpisode(e *episode, complaint string) {
+	d.excuse(complaint, func(x excuse) bool { return x.pages != nil && x.pages(d, e) })
+}
+
+func (d *day) excuse(complaint string, applies func(excuse) bool) {
+	if complaint == "" {
+		return
+	}
+	if i := slices.IndexFunc(excuses(), applies); i >= 0 {
+		d.census.count(excuses()[i].when)
+		fmt.Fprintf(&d.log, "EXCUSED %s\n", complaint)
+	} else {
+		d.t.Error(complaint)
+	}
+}
+
+const outagesDue, cleanEpisodes = "outages were due", "episodes were clean"
+
+// census counts, over all seeds, what was checked, and how often each excuse was needed.
+type census struct {
+	mu     sync.Mutex
+	needed map[string]int
+}
+
+func (c *census) count(what string) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.needed[what]++
+}
+
+func (c *census) String() string {
+	text := fmt.Sprintf("%d %s, and %d %s. These excuses were needed:\n",
+		c.needed[outagesDue], outagesDue, c.needed[cleanEpisodes], cleanEpisodes)
+	for _, x := range excuses() {
+		text += fmt.Sprintf("%6d  %s\n", c.needed[x.when], x.when)
+	}
+	return text
 }
 
 func TestTheManualListsTheSameExcuses(t *testing.T) {

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/rules/peers"
 )
 
 // outage is a period in which some work that the team wanted did not run.
@@ -13,29 +14,64 @@ type outage struct {
 	period
 
 	what string
-	// left has the workers that did the work last. ofGroup is true if the group had no process at all.
-	left    []*worker
-	ofGroup bool
+	// left has the workers that did the work last. ofGroup is true if the group had no work at all, and ofProcesses if
+	// it had no process either.
+	left                 []*worker
+	ofGroup, ofProcesses bool
+	ofJob, freezes       bool
 	// due is the end of the documented delays.
 	due time.Time
+	// repeats is set if the work keeps stopping briefly. It is how long coordsvc must watch to know that.
+	repeats time.Duration
+	// ofStaff is true if only min_workers makes this an outage.
+	ofStaff bool
+	// besideOthers is true for a bad version that crashes while the old workers do all the work.
+	besideOthers bool
+	// whileUnwell is true in the check for any sign of trouble while coordsvc or its receivers were not well.
+	whileUnwell bool
 }
 
-// outages returns those of each slot, or of the one queue, and those of the whole group.
+// outages returns those of the whole group, of each slot, and of a job.
 func (d *day) outages() []outage {
 	workers := slices.Concat(d.workers, d.replacements)
-	all := d.gapsIn("the group", workers, func(w *worker) period { return w.alive })
-	for i := range all {
-		all[i].ofGroup = true
-	}
 	works := func(w *worker) period { return period{w.worksFrom, w.workedUntil} }
-	if d.Naming == oneQueue {
-		return append(all, d.gapsIn("the queue", workers, works)...)
+	all := slices.Concat(d.repeated, d.job.outages)
+	for _, o := range d.gapsIn("every process", workers, func(w *worker) period { return w.alive }) {
+		o.ofGroup, o.ofProcesses = true, true
+		all = append(all, o)
+	}
+	for _, o := range d.gapsIn("all work", workers, works) {
+		o.ofGroup = true
+		all = append(all, o)
 	}
 	for slot := range d.Size {
 		inSlot := slices.DeleteFunc(slices.Clone(workers), func(w *worker) bool { return w.slot != slot })
-		all = append(all, d.gapsIn(fmt.Sprint("slot ", slot), inSlot, works)...)
+		for _, o := range d.gapsIn(fmt.Sprint("slot ", slot), inSlot, works) {
+			all = append(all, d.dutiesFor(o)...)
+		}
 	}
 	return all
+}
+
+// dutiesFor returns the alarms that one slot's outage must raise.
+func (d *day) dutiesFor(o outage) (duties []outage) {
+	if d.NeedsAll {
+		short := o
+		short.ofStaff = true
+		if d.Version { // a rollout may have moved last when the outage began
+			short.due = short.due.Add(peers.OnHoldAfter)
+		}
+		duties = append(duties, short)
+	}
+	if d.Naming == oneQueue {
+		return duties
+	}
+	if dismissedAt := o.from.Add(d.DismissAfter); d.DismissAfter > d.AlertAfter && dismissedAt.Before(o.to) {
+		early := o
+		early.to = dismissedAt
+		duties = append(duties, early)
+	}
+	return append(duties, o)
 }
 
 // gapsIn returns the times between the periods of some workers.

@@ -39,7 +39,9 @@ func (m *message) alarm() string {
 
 // saysWorkIsDown is true for the alarms that a person would read that way.
 func saysWorkIsDown(alarm string) bool {
-	return alarm == string(model.EventSubscriptionUnserved) || alarm == string(model.EventSubscriptionOrphaned)
+	return slices.Contains([]model.EventType{
+		model.EventSubscriptionUnserved, model.EventSubscriptionOrphaned, model.EventSubscriptionUnderstaffed,
+	}, model.EventType(alarm))
 }
 
 // receivers are a chat, a ping monitor and an automation.

@@ -18,7 +18,9 @@ type action struct {
 	loops, losesWorkers bool
 	// declares is true if a person declares the work meanwhile. quick actions need frequent heartbeats to be seen.
 	declares, quick bool
-	play            func(*day)
+	// repeats is true if the workers keep failing, which no automation is checked against.
+	repeats bool
+	play    func(*day)
 }
 
 func actions() []action {
@@ -38,11 +40,18 @@ func actions() []action {
 		{name: "a lost node", losesWorkers: true, play: (*day).loseNode},
 		{name: "a lost node whose work is declared meanwhile", declares: true, play: (*day).loseNodeAndDeclare},
 		{name: "crashes and restarts", quick: true, play: (*day).crashRepeatedly},
+		{name: "crashes after long runs", quick: true, repeats: true, play: (*day).crashAfterLongRuns},
+		{name: "workers that freeze", quick: true, repeats: true, play: (*day).keepFreezing},
 	}
 }
 
 func (d *day) possibleActions() []action {
-	return slices.DeleteFunc(actions(), func(a action) bool { return a.quick && d.hasLongTimeout() })
+	if d.Period > 0 {
+		return jobActions()
+	}
+	return slices.DeleteFunc(actions(), func(a action) bool {
+		return a.quick && d.hasLongTimeout() || a.repeats && d.Automation.On
+	})
 }
 
 // never is a time after the end of every day.
@@ -177,6 +186,10 @@ func (d *day) crashRepeatedly() {
 
 // repair replaces every worker that does not work.
 func (d *day) repair() {
+	if d.Period > 0 {
+		d.job.setFate(succeeds)
+		return
+	}
 	idle := slices.DeleteFunc(d.inSlots(),
 		func(w *worker) bool { return w.toldAt.IsZero() && w.worksFrom.Before(never) })
 	together(idle, oneOf(d.dice, (*worker).terminate, (*worker).kill))

@@ -23,7 +23,7 @@ type surrounding struct {
 	play  func(*day, context.Context, dice)
 }
 
-const fullDisk = "a full disk"
+const fullDisk, fullMemory = "a full disk", "a lack of memory"
 
 func surroundings() []surrounding {
 	calm := surrounding{name: "calm", routine: true, well: true, play: func(*day, context.Context, dice) {}}
@@ -40,7 +40,7 @@ func surroundings() []surrounding {
 		{name: "restarts at any spacing", lasts: true, play: (*day).keepRestarting},
 		{name: fullDisk, lasts: true, play: (*day).fillDisk},
 		{name: "a step of the clock", routine: true, well: true, play: (*day).stepClock},
-		{name: "a lack of memory", lasts: true, play: (*day).fillMemory},
+		{name: fullMemory, lasts: true, play: (*day).fillMemory},
 		{name: "a failing chat", lasts: true, play: (*day).breakChat},
 	}
 }

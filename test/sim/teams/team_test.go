@@ -50,6 +50,11 @@ type team struct {
 	Declared, Shared, SetsUpItself    bool
 	Timeout, AlertAfter, DismissAfter time.Duration
 
+	// ScalesToZero sets min_workers to 0, and NeedsAll to Size.
+	ScalesToZero, NeedsAll bool
+	// Period is set if the team runs a job instead of lasting workers.
+	Period time.Duration
+
 	Automation automationHabits
 	// NarrowPager adds a pager beside the chat, which takes only one kind of alarm.
 	NarrowPager bool
@@ -109,7 +114,21 @@ func drawRareHabits(d dice, t *team) {
 	}
 }
 
+// drawNeeds lets some teams set min_workers, and turns some into jobs.
+func drawNeeds(d dice, t *team) {
+	t.ScalesToZero = t.DismissAfter > 0 && d.chance(40)
+	t.NeedsAll = !t.ScalesToZero && !t.Automation.On && !t.hasLongTimeout() && d.chance(40)
+	if !t.hasLongTimeout() && d.chance(12) {
+		t.Period = d.seconds(50, 90)
+		t.Size, t.Naming, t.Boot = 1, fixedNames, 0
+		t.NeedsAll, t.Version = false, false
+		t.Automation = automationHabits{}
+	}
+}
+
 func (t *team) hasLongTimeout() bool { return t.Timeout > model.LongTimeout }
 
 // longestDelay is the most that the documented delays of a page add up to.
-func (t *team) longestDelay() time.Duration { return t.DrainTimeout + t.Timeout + t.AlertAfter }
+func (t *team) longestDelay() time.Duration {
+	return t.DrainTimeout + t.Timeout + t.AlertAfter + 3*t.Period
+}

@@ -1,7 +1,9 @@
 package teams
 
 import (
+	"cmp"
 	"context"
+	"fmt"
 	"slices"
 	"strings"
 	"testing/synctest"
@@ -67,33 +69,27 @@ func (d *day) compareSurfaces(reader *query.Reader, record *query.RolloutRecord)
 	}
 }
 
-// checkVerdicts compares what operators saw with what was deployed.
-func (d *day) checkVerdicts() {
-	if !d.Version {
-		return
+// findWrongVerdict describes when operators did not see a clean deploy as complete, or returns "".
+func (d *day) findWrongVerdict(e *episode) string {
+	if !d.Version || e.version == e.versionBefore {
+		return ""
 	}
-	for i := range d.episodes {
-		e := &d.episodes[i]
-		d.checkNotAbandoned(e)
-		if !e.surrounding.routine || d.mustPage(e) || !e.action.clean || e.version == e.versionBefore {
-			continue
-		}
-		d.expectVerdict(deploy{e.version, period{e.to.Add(-5 * time.Second), e.to}}, model.VerdictComplete)
-		for _, blue := range d.idleBlue {
-			if blue.overlaps(e.period) && e.surrounding.well {
-				d.expectVerdict(blue, model.VerdictComplete)
-			}
+	complaint := d.findOtherVerdict(deploy{e.version, period{e.to.Add(-5 * time.Second), e.to}}, model.VerdictComplete)
+	for _, blue := range d.idleBlue {
+		if blue.overlaps(e.period) && e.surrounding.well {
+			complaint = cmp.Or(complaint, d.findOtherVerdict(blue, model.VerdictComplete))
 		}
 	}
+	return complaint
 }
 
-func (d *day) expectVerdict(want deploy, verdict model.Verdict) {
+func (d *day) findOtherVerdict(want deploy, verdict model.Verdict) string {
 	for _, g := range d.glances {
 		if want.contains(g.at) && (g.version != want.version || g.Verdict != verdict) {
-			d.t.Errorf("at %s, %s should be %s, but %s", d.clock(g.at), want.version, verdict, g.Judgement)
-			return
+			return fmt.Sprintf("at %s, %s should be %s, but %s", d.clock(g.at), want.version, verdict, g.Judgement)
 		}
 	}
+	return ""
 }
 
 func (d *day) checkNotAbandoned(e *episode) {
@@ -109,17 +105,15 @@ func (d *day) checkNotAbandoned(e *episode) {
 	}
 }
 
-// checkCrashLoop demands one page that stays open and names the version, and the verdict failing.
-func (d *day) checkCrashLoop(loop deploy) {
-	disturbed := func(e episode) bool { return e.overlaps(loop.period) && !e.surrounding.well }
-	if !d.Incarnation || !d.Version || slices.ContainsFunc(d.episodes, disturbed) {
+// checkCrashLoop demands one page that stays open, and the verdict failing.
+func (d *day) checkCrashLoop(loop crashLoop) {
+	if !loop.due.Before(loop.to) {
 		return
 	}
-	d.expectVerdict(loop, model.VerdictFailing)
-	for t := loop.from; t.Before(loop.to); t = t.Add(time.Second) {
-		if !d.receivers.openAt(t)[string(model.EventSubscriptionOrphaned)] {
-			d.t.Errorf("silent: %s keeps crashing, but at %s the chat shows no such alarm", loop.version, d.clock(t))
-			return
-		}
+	var complaint string
+	if d.Version && len(d.disturbancesOf(&loop.outage)) == 0 {
+		failing := deploy{loop.version, period{loop.due.Add(onTime), loop.to}}
+		complaint = d.findOtherVerdict(failing, model.VerdictFailing)
 	}
+	d.checkOutage(loop.outage, complaint)
 }

@@ -35,6 +35,7 @@ type worker struct {
 	noticeArrived, finished bool
 	crashed, standsBy       bool
 	isReplacement           bool
+	frozenUntil             time.Time
 	contact
 }
 
@@ -103,7 +104,7 @@ func (d *day) launch(slot int, boot time.Duration) *worker {
 func (w *worker) beat(ctx context.Context) time.Duration {
 	hb, sends := w.heartbeat()
 	if !sends {
-		return w.Timeout / 3
+		return min(w.Timeout/3, time.Second) // a process that thaws sends its overdue heartbeat at once
 	}
 	sentAt := time.Now()
 	var reply coordinator.HeartbeatReply
@@ -185,7 +186,7 @@ func (w *worker) heartbeat() (hb model.Heartbeat, sends bool) {
 	if w.ChangingLabel {
 		hb.Labels["uptime"] = now.Sub(w.alive.from).String()
 	}
-	return hb, !drains || w.Drain != sendsNothing
+	return hb, (!drains || w.Drain != sendsNothing) && !now.Before(w.frozenUntil)
 }
 
 // notify sends a shutdown notification. The bus keeps it for as long as it takes. Over HTTP, the worker tries twice.

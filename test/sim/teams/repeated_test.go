@@ -1,0 +1,76 @@
+package teams
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+)
+
+// In these actions, no single outage lasts for alert_after, but together they must raise an alarm.
+
+// failing returns the workers that keep failing. A queue suffers only if all of its consumers do.
+func (d *day) failing() []*worker {
+	if d.Naming == oneQueue {
+		return d.inSlots()
+	}
+	return d.victims()
+}
+
+// expectAlarm demands an open alarm from due until now.
+func (d *day) expectAlarm(what string, workers []*worker, from, due time.Time) {
+	d.repeated = append(d.repeated, outage{
+		period: period{from, time.Now()}, what: what, left: workers, due: due, repeats: due.Sub(from),
+		ofGroup: len(workers) == d.Size,
+	})
+}
+
+// crashAfterLongRuns restarts its workers at once after each crash, and gives up after the sixth.
+func (d *day) crashAfterLongRuns() {
+	crashing := d.failing()
+	lives := oneOf(d.dice, d.dice.seconds(35, 90), d.dice.seconds(35, 180), d.dice.seconds(35, 520))
+	var from, due time.Time
+	for crash := range 5 {
+		together(crashing, (*worker).crash)
+		switch crash {
+		case 0: // it may have run for too long to count
+			from = time.Now()
+		case 3:
+			due = time.Now().Add(d.RestartDelay + d.Boot + d.Timeout*4/3)
+		}
+		time.Sleep(d.RestartDelay)
+		for i, w := range crashing {
+			crashing[i] = d.launch(w.slot, d.Boot)
+		}
+		time.Sleep(lives + lives*time.Duration(d.dice.IntN(10))/100)
+	}
+	d.expectAlarm(fmt.Sprint("work that crashes every ", lives), crashing, from, due)
+	together(crashing, (*worker).crash)
+}
+
+// keepFreezing pauses processes for a little longer than their timeout, again and again.
+func (d *day) keepFreezing() {
+	frozen := d.failing()
+	stale := d.dice.seconds(10, 18)
+	needed := d.AlertAfter
+	if d.Naming == oneQueue { // only the last consumer to time out leaves an orphan, and that may be any of them
+		needed *= time.Duration(d.Size)
+	}
+	from := time.Now()
+	freeze := func(times int) {
+		for range times {
+			d.logf("%d workers freeze", len(frozen))
+			together(frozen, func(w *worker) {
+				w.mu.Lock()
+				defer w.mu.Unlock()
+				w.frozenUntil = time.Now().Add(d.Timeout + stale)
+			})
+			time.Sleep(d.Timeout + stale + d.dice.seconds(3, 12))
+		}
+	}
+	freeze(max(model.FlappingSwings, int(needed/stale)+1))
+	due := time.Now()
+	freeze(3)
+	d.expectAlarm("work that keeps freezing", frozen, from, due)
+	d.repeated[len(d.repeated)-1].freezes = true
+}
