@@ -536,6 +536,11 @@ tests:
               runbook_url: docs/runbooks.md#coordsvcworknotdone
     promql_expr_test:
       - { expr: 'count by (alertname) (ALERTS{alertstate="firing"})', eval_time: 19m, exp_samples: [] }
+      - expr: 'count by (alertname) (ALERTS{alertstate="firing"})'
+        eval_time: 27m
+        exp_samples:
+          - { labels: '{alertname="CoordsvcWorkersMissing"}', value: 1 }
+          - { labels: '{alertname="CoordsvcWorkNotDone"}', value: 1 }
       - { expr: 'count by (alertname) (ALERTS{alertstate="firing"})', eval_time: 80m, exp_samples: [] }
 
   - name: Three messages that nobody can read. What is consumed and refused beside is none of its business.
