@@ -37,6 +37,7 @@ type Board struct {
 	// Steps has the first few subscriptions whose handler is a step: the late ones, then those with errors, and then
 	// the others by name.
 	Steps model.List[Placement]
+	Jobs  model.List[Job]
 }
 
 // SubscriptionTile is one subscription on a group's page, which is drawn as a square in the colour of its state.
@@ -86,6 +87,7 @@ func (rd *Reader) Board(group string, period Period) (Board, error) {
 	b := Board{
 		Workload: rd.DescribeWorkload(v, group), Progress: progressOf(v, group, now), Watched: isWatched(v, group),
 		Causes: rd.causes(v, group, now), Rollouts: rd.rolloutRecords(v, group, now), Hour: rd.history.samplesOf(group),
+		Jobs: jobsOf(v, group, now),
 	}
 	for i := range b.Rollouts {
 		if b.Rollout != nil && b.Rollouts[i].Number == b.Rollout.Number {

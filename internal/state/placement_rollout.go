@@ -39,6 +39,8 @@ type Rollout struct {
 	FailingSince time.Time `json:"failing_since,omitzero"`
 	// HasStepped is true once a step has succeeded on the new version.
 	HasStepped bool `json:"has_stepped,omitempty"`
+	// MovedAt is when a run last began on the new version, or ended on an old one.
+	MovedAt time.Time `json:"moved_at,omitzero"`
 	// Moves counts the grants of subscriptions that had an owner before.
 	Moves int `json:"moves,omitempty"`
 	// LongestGap is the longest time for which a subscription did not run, until a start in this rollout.
@@ -48,8 +50,6 @@ type Rollout struct {
 
 	// The remaining fields are set only for a rollout of watched workers. See rules/peers/rollout.go.
 
-	// MovedAt is when a run last began on the new version, or ended on an old one.
-	MovedAt time.Time `json:"moved_at,omitzero"`
 	// ReplacedAt is when a run last ended on an old version, or zero.
 	ReplacedAt time.Time `json:"replaced_at,omitzero"`
 	// FirstDrainAt is the first drain whose work the new version took over, if that began before BeganAt.

@@ -278,6 +278,23 @@ func TestFailAnswersHtmxWithAPage(t *testing.T) {
 	}
 }
 
+func TestJobs_ShowTheLastRunAndTheNext(t *testing.T) {
+	withFleet(t, func(t *testing.T, f *fleet) {
+		w := model.DefaultWorkload(model.DefaultGroup)
+		w.MinWorkers = new(2)
+		f.must(f.Declare(t.Context(), w, coordinator.DeclareOptions{}))
+		for job, intent := range map[string]model.Intent{"backup": model.IntentGraceful, "export": model.IntentHealthFailure} {
+			f.must(f.HandleShutdown(t.Context(), model.Shutdown{
+				Group: model.DefaultGroup, InstanceID: job, Intent: intent, Finished: true, HasDrainTimeout: true,
+				Subscriptions: []string{job}, HasSubscriptions: true, NextRunWithin: time.Hour,
+			}))
+		}
+		time.Sleep(45 * time.Second)
+		f.shows("/groups/default", "backup Idle for 45 s 45 s ago 45 s ago 01:00:00", "export Failing for 45 s 45 s ago never",
+			"1 job In trouble", "1 worker Missing")
+	})
+}
+
 func TestOrphanProblemRows_ALostGroupOffersToForgetItsWorkers(t *testing.T) {
 	withFleet(t, func(t *testing.T, f *fleet) {
 		w := model.DefaultWorkload(model.DefaultGroup)

@@ -35,6 +35,7 @@ func (p *screen) groupPage() []node {
 	attention := p.attentionTable(&b)
 	return []node{
 		when(urgent, attention),
+		p.jobs(&b),
 		p.progress(&b),
 		block("pair", p.groupChart(&b, drains.Items), p.workerTiles(&b)),
 		block("pair", p.groupDrains(drains), p.withoutWorker(leftWorkersInGroup)),

@@ -128,6 +128,7 @@ func (p *screen) orphanProblemRows(group string, h *health.Group) (rows []views.
 		switch t.Kind {
 		case health.OfJobs:
 			subject, label, section = countNoun(t.Count, "job", "jobs"), "In trouble", "job"
+			remedies = pick(g.OpenOrphans > 0, remedies, nil) // a run that is going leaves nothing to dismiss
 		case health.OfFlapping:
 			label, section = "Flapping", "flapping"
 			remedies = nil

@@ -49,6 +49,7 @@ func applyFleetChangeToRollout(d *state.Draft, c state.FleetChange) {
 		r.LostAt = time.Time{}
 	case c.Drained():
 		r.UndoneAt = time.Time{}
+		r.MovedAt = d.Now.UTC()
 	// During a rollback, the worker will not be restarted.
 	case c.Lost() && r.OnNewVersion(c.Before) && r.UndoneAt.IsZero():
 		r.LostAt = d.Now.UTC()
@@ -59,7 +60,7 @@ func applyFleetChangeToRollout(d *state.Draft, c state.FleetChange) {
 	case c.BecameAvailable(), c.Joined() && r.OnNewVersion(c.After):
 		r.LostAt = time.Time{}
 	}
-	if r.UndoneAt != old.UndoneAt || r.LostAt != old.LostAt {
+	if r.UndoneAt != old.UndoneAt || r.LostAt != old.LostAt || r.MovedAt != old.MovedAt {
 		d.PutRollout(&r)
 	}
 }
@@ -157,6 +158,7 @@ func beginRollout(d *state.Draft, r *state.Rollout) {
 	}
 	r.Number = d.Number
 	r.BeganAt = d.Now.UTC()
+	r.MovedAt = r.BeganAt
 	d.PutRollout(r)
 	d.ForgetExcessRollouts(&d.Rollouts, r.Group)
 }
@@ -260,6 +262,7 @@ func (o *placementUpdate) countMove() {
 	if old := o.d.Rollouts.Current(o.Group); old != nil && o.Token != 0 {
 		r := *old
 		r.Moves++
+		r.MovedAt = o.d.Now.UTC()
 		o.d.PutRollout(&r)
 	}
 }
