@@ -621,9 +621,6 @@ paths:
       description: |
         The service compares the values of the label `version` among the group's placed workers, or among its watched
         workers if it has no placed ones.
-
-        For watched work, `verdict` is never `failing`, and is `complete` only when no old worker is left. Read
-        `judgement` for the verdict without those two restrictions.
       parameters:
         - name: version
           in: query
@@ -1501,7 +1498,7 @@ paths:
       summary: Remove a member
       description: |
         The member's owner stops it, and its checkpoint is kept as a former value. If the workload or a worker also
-        lists the subscription by name, it keeps running.
+        lists the subscription by name, it keeps running. The name of an idle job retires that job.
       responses:
         '204':
           description: The member is removed. Its handler has stopped once a GET of the subscription returns 404.
@@ -5296,6 +5293,12 @@ components:
           description: >-
             An orphan that is not declared is dismissed once it has had no worker for this long. The default is 0, which
             dismisses none. The orphans of a group that is left without any work stay, unless `min_workers` is 0.
+        stable_for_seconds:
+          type: number
+          format: double
+          minimum: 1
+          maximum: 3600
+          description: How long a version must last for its rollout to be complete. The default is 60.
         min_workers:
           type: integer
           minimum: 0
@@ -5360,6 +5363,7 @@ components:
         report_within_seconds: {type: number, format: double}
         keep_removed_seconds: {type: number, format: double, description: 'Absent if it is 0.'}
         dismiss_after_seconds: {type: number, format: double, description: 'Absent if it is 0.'}
+        stable_for_seconds: {type: number, format: double}
         min_workers: {type: integer, description: 'Absent unless the workload sets it.'}
         shared_subscriptions: {type: boolean, description: 'Absent if it is false.'}
         heartbeat_timeout_seconds: {type: number, format: double, description: 'Absent unless the workload sets it.'}
@@ -5424,9 +5428,10 @@ components:
         verdict:
           type: string
           description: |
-            It is `failing` while `version` keeps failing in a rollout. It is `progressing` while that version has no
-            worker, while another version has work or can get some, or while work is moving. Otherwise it is `complete`.
-            More may be added.
+            It is `failing` while `version` keeps failing in a rollout, and `complete` once all work has lasted on it for
+            the workload's `stable_for`. Watched work is complete even if idle workers of other versions are left. Its
+            rollout may also have ended as `failing` or `abandoned`, which shows until the version runs again. Otherwise
+            it is `progressing`. More may be added.
         version: {type: string, nullable: true, description: "The version that the verdict is about. It is null if its workers have no such label."}
         versions:
           type: array
@@ -5444,12 +5449,14 @@ components:
           description: The longest time for which two watched workers ran one subscription. Absent for none, and for shared subscriptions.
         steps: {type: integer, description: 'How many subscriptions are steps, apart from the paused ones. Absent for none.'}
         stepped: {type: integer, description: "How many of those had their last success on `version`."}
-        waiting_for: {type: string, description: "For watched work, one thing that the rollout is still waiting for, as text for people."}
+        waiting_for: {type: string, description: "One thing that the rollout is still waiting for, as text for people."}
+        crashes: {type: integer, minimum: 0, description: 'How many processes have crashed in the newest rollout of `version`. Absent for none.'}
+        untested: {type: boolean, description: 'True if `version` has not run, because the group is an idle job or has scaled to zero.'}
         watched: {type: boolean, description: "True if the group's work is watched rather than placed."}
         dashboard_url: {type: string, description: "The dashboard's page for the rollout of `version`. It is absent without a rollout, or without `--dashboard-url`."}
         counts: {$ref: '#/components/schemas/WorkloadCounts'}
         judgement: {$ref: '#/components/schemas/RolloutJudgement'}
-        uncertain: {type: boolean, description: 'True if the store or the bus was down during the rollout, so that the longest gap may be wrong.'}
+        uncertain: {type: boolean, description: 'True if coordsvc, its store or the bus was down during the rollout, so that the longest gap may be wrong.'}
     RolloutJudgement:
       type: object
       description: Present for watched work. The dashboard and the group's health show the same result.
@@ -5457,9 +5464,7 @@ components:
       properties:
         verdict:
           type: string
-          description: |
-            `failing` if the version is in a crash loop, or was rolled back after one. `complete` once all work has lasted on
-            the version, even if idle workers of other versions are left. Otherwise `progressing`. More values may be added.
+          description: The same as the `verdict` beside this object.
         summary: {type: string, description: 'The verdict as a sentence for people.'}
         old_workers: {type: integer, minimum: 0, description: 'The workers of other versions that are left, with or without work.'}
         newest_worker_seconds: {type: number, format: double, description: "How long ago the version's newest worker started. Absent if it has no worker."}
@@ -5520,7 +5525,7 @@ components:
           description: |
             For watched work whose old workers drained before `began_at`, the start of the first drain whose work the
             new version took over. The rollout's duration then counts from this time.
-        uncertain: {type: boolean, description: 'True if the store or the bus was down during the rollout, so that its times may be wrong.'}
+        uncertain: {type: boolean, description: 'True if coordsvc, its store or the bus was down during the rollout, so that its times may be wrong.'}
     Explanation:
       type: object
       required: [group, subscription, summary, workers, worker_count, next]
@@ -6694,7 +6699,7 @@ components:
         `subscription.stuck`, `subscription.stuck_ended`, `subscription.understaffed`,
         `subscription.understaffed_ended`, `subscription.rollout_failing`,
         `subscription.rollout_failing_ended`, `subscription.rewound`, `subscription.rewound_ended`,
-        `subscription.unsaved`, `subscription.unsaved_ended`, `run.failed`,
+        `subscription.unsaved`, `subscription.unsaved_ended`, `rollout.judged`, `run.failed`,
         `assignment.created`, `assignment.delivered`, `assignment.acknowledged`, `assignment.expired`,
         `group.mass_staleness`, `group.mass_staleness_ended`, `leader.changed`, `store.rolled_back`, `store.filling`, `store.filling_ended`,
         `bus.unavailable`, `bus.unavailable_ended`, `detection.suspended`, `detection.suspended_ended`, `webhook.broken`,
@@ -6772,9 +6777,10 @@ components:
         progress_at: {type: string, format: date-time, description: 'When that count last moved or the work began, in `peer.stuck`.'}
         behind_seconds: {type: number, format: double, description: 'In `subscription.stalled`.'}
         position: {type: integer, format: int64, description: 'In `subscription.stalled`.'}
-        version: {type: string, description: 'The worker''s label `version`, in `run.failed`.'}
+        version: {type: string, description: 'The worker''s label `version`, in `run.failed` and `rollout.judged`.'}
         end: {type: string, description: 'In `run.failed`: `failed` or `crashed`. More may be added.'}
         detail: {type: string, description: 'The error of the first handler, in `run.failed`. In `subscription.orphaned`, the crashes, a job, the flapping or the refused heartbeats that have caused it.'}
+        verdict: {type: string, description: 'In `rollout.judged`: `complete`, `failing` or `abandoned`. More may be added.'}
         crash_loop: {type: boolean, description: 'True in a `subscription.orphaned` about workers that keep crashing.'}
         swings: {type: integer, minimum: 0, description: 'The number of recoveries from staleness, in `peer.flapping`.'}
         identity: {type: string, description: 'In `leader.changed`.'}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"log/slog"
 	"net/http"
 	"slices"
 	"time"
@@ -131,6 +132,7 @@ func (w *Worker) announce(ctx context.Context, began time.Time, workEnded <-chan
 		}
 	}
 	retry := newBackoff(briefRetry)
+	level := slog.LevelWarn
 	for {
 		err := w.sendShutdown(ctx, began)
 		if err == nil {
@@ -138,9 +140,10 @@ func (w *Worker) announce(ctx context.Context, began time.Time, workEnded <-chan
 			return
 		}
 		if ctx.Err() == nil {
-			w.opts.Logger.Warn("shutdown notification not accepted", "instance_id", w.InstanceID(),
+			w.opts.Logger.Log(ctx, level, "shutdown notification not accepted", "instance_id", w.InstanceID(),
 				"error", err)
-			w.stopShares() // without the service, no successor can be arranged
+			level = slog.LevelDebug // cron would mail every attempt
+			w.stopShares()          // without the service, no successor can be arranged
 		}
 		if !sleep(ctx, max(retry.NextBackOff(), duringBriefOutage(retryAfter(err), began))) {
 			return

@@ -1110,7 +1110,10 @@ type EventData struct {
 	// URL With only its scheme and host.
 	URL *string `json:"url,omitempty"`
 
-	// Version The worker's label `version`, in `run.failed`.
+	// Verdict In `rollout.judged`: `complete`, `failing` or `abandoned`. More may be added.
+	Verdict *string `json:"verdict,omitempty"`
+
+	// Version The worker's label `version`, in `run.failed` and `rollout.judged`.
 	Version   *string `json:"version,omitempty"`
 	WebhookID *string `json:"webhook_id,omitempty"`
 }
@@ -1139,7 +1142,7 @@ type EventList struct {
 // `subscription.stuck`, `subscription.stuck_ended`, `subscription.understaffed`,
 // `subscription.understaffed_ended`, `subscription.rollout_failing`,
 // `subscription.rollout_failing_ended`, `subscription.rewound`, `subscription.rewound_ended`,
-// `subscription.unsaved`, `subscription.unsaved_ended`, `run.failed`,
+// `subscription.unsaved`, `subscription.unsaved_ended`, `rollout.judged`, `run.failed`,
 // `assignment.created`, `assignment.delivered`, `assignment.acknowledged`, `assignment.expired`,
 // `group.mass_staleness`, `group.mass_staleness_ended`, `leader.changed`, `store.rolled_back`, `store.filling`, `store.filling_ended`,
 // `bus.unavailable`, `bus.unavailable_ended`, `detection.suspended`, `detection.suspended_ended`, `webhook.broken`,
@@ -2421,6 +2424,9 @@ type ResultsRequest struct {
 type Rollout struct {
 	Counts WorkloadCounts `json:"counts"`
 
+	// Crashes How many processes have crashed in the newest rollout of `version`. Absent for none.
+	Crashes *int `json:"crashes,omitempty"`
+
 	// DashboardURL The dashboard's page for the rollout of `version`. It is absent without a rollout, or without `--dashboard-url`.
 	DashboardURL *string `json:"dashboard_url,omitempty"`
 	Group        string  `json:"group"`
@@ -2441,12 +2447,16 @@ type Rollout struct {
 	// Steps How many subscriptions are steps, apart from the paused ones. Absent for none.
 	Steps *int `json:"steps,omitempty"`
 
-	// Uncertain True if the store or the bus was down during the rollout, so that the longest gap may be wrong.
+	// Uncertain True if coordsvc, its store or the bus was down during the rollout, so that the longest gap may be wrong.
 	Uncertain *bool `json:"uncertain,omitempty"`
 
-	// Verdict It is `failing` while `version` keeps failing in a rollout. It is `progressing` while that version has no
-	// worker, while another version has work or can get some, or while work is moving. Otherwise it is `complete`.
-	// More may be added.
+	// Untested True if `version` has not run, because the group is an idle job or has scaled to zero.
+	Untested *bool `json:"untested,omitempty"`
+
+	// Verdict It is `failing` while `version` keeps failing in a rollout, and `complete` once all work has lasted on it for
+	// the workload's `stable_for`. Watched work is complete even if idle workers of other versions are left. Its
+	// rollout may also have ended as `failing` or `abandoned`, which shows until the version runs again. Otherwise
+	// it is `progressing`. More may be added.
 	Verdict string `json:"verdict"`
 
 	// Version The version that the verdict is about. It is null if its workers have no such label.
@@ -2455,7 +2465,7 @@ type Rollout struct {
 	// Versions The group's versions, from the oldest to the one that the verdict is about.
 	Versions []RolloutVersion `json:"versions"`
 
-	// WaitingFor For watched work, one thing that the rollout is still waiting for, as text for people.
+	// WaitingFor One thing that the rollout is still waiting for, as text for people.
 	WaitingFor *string `json:"waiting_for,omitempty"`
 
 	// Watched True if the group's work is watched rather than placed.
@@ -2479,8 +2489,7 @@ type RolloutJudgement struct {
 	// Summary The verdict as a sentence for people.
 	Summary string `json:"summary"`
 
-	// Verdict `failing` if the version is in a crash loop, or was rolled back after one. `complete` once all work has lasted on
-	// the version, even if idle workers of other versions are left. Otherwise `progressing`. More values may be added.
+	// Verdict The same as the `verdict` beside this object.
 	Verdict string `json:"verdict"`
 }
 
@@ -2517,7 +2526,7 @@ type RolloutRecord struct {
 	// Summary The verdict as a sentence for people.
 	Summary *string `json:"summary,omitempty"`
 
-	// Uncertain True if the store or the bus was down during the rollout, so that its times may be wrong.
+	// Uncertain True if coordsvc, its store or the bus was down during the rollout, so that its times may be wrong.
 	Uncertain *bool `json:"uncertain,omitempty"`
 
 	// Verdict `progressing`, `paused` or `failing` while it lasts. Then `complete`, `failing`, or `abandoned` if it was undone
@@ -3180,8 +3189,9 @@ type Workload struct {
 	ReturnWithinSeconds float64  `json:"return_within_seconds"`
 
 	// SharedSubscriptions Absent if it is false.
-	SharedSubscriptions *bool   `json:"shared_subscriptions,omitempty"`
-	StartWithinSeconds  float64 `json:"start_within_seconds"`
+	SharedSubscriptions *bool    `json:"shared_subscriptions,omitempty"`
+	StableForSeconds    *float64 `json:"stable_for_seconds,omitempty"`
+	StartWithinSeconds  float64  `json:"start_within_seconds"`
 
 	// StuckAfterSeconds Absent unless the workload sets it.
 	StuckAfterSeconds *float64 `json:"stuck_after_seconds,omitempty"`
@@ -3263,6 +3273,9 @@ type WorkloadRequest struct {
 
 	// SharedSubscriptions Whether several healthy workers may report one subscription without a conflict. The default is false.
 	SharedSubscriptions *bool `json:"shared_subscriptions,omitempty"`
+
+	// StableForSeconds How long a version must last for its rollout to be complete. The default is 60.
+	StableForSeconds *float64 `json:"stable_for_seconds,omitempty"`
 
 	// StartWithinSeconds How long a start may take. The service then tries another worker, and raises the alarm. The default is 300.
 	StartWithinSeconds *float64 `json:"start_within_seconds,omitempty"`
@@ -5241,9 +5254,6 @@ type ClientInterface interface {
 	// The service compares the values of the label `version` among the group's placed workers, or among its watched
 	// workers if it has no placed ones.
 	//
-	// For watched work, `verdict` is never `failing`, and is `complete` only when no old worker is left. Read
-	// `judgement` for the verdict without those two restrictions.
-	//
 	// Corresponds with GET /v1/workloads/{group}/rollout (the `GetRollout` operationId).
 	GetRollout(ctx context.Context, group GroupPath, params *GetRolloutParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
@@ -5305,7 +5315,7 @@ type ClientInterface interface {
 	// DeleteMember Remove a member
 	//
 	// The member's owner stops it, and its checkpoint is kept as a former value. If the workload or a worker also
-	// lists the subscription by name, it keeps running.
+	// lists the subscription by name, it keeps running. The name of an idle job retires that job.
 	//
 	// Corresponds with DELETE /v1/workloads/{group}/subscriptions/{name} (the `DeleteMember` operationId).
 	DeleteMember(ctx context.Context, group GroupPath, name SubscriptionPath, reqEditors ...RequestEditorFn) (*http.Response, error)
@@ -7761,9 +7771,6 @@ func (c *Client) RetrySubscriptions(ctx context.Context, group GroupPath, body R
 // The service compares the values of the label `version` among the group's placed workers, or among its watched
 // workers if it has no placed ones.
 //
-// For watched work, `verdict` is never `failing`, and is `complete` only when no old worker is left. Read
-// `judgement` for the verdict without those two restrictions.
-//
 // Corresponds with GET /v1/workloads/{group}/rollout (the `GetRollout` operationId).
 func (c *Client) GetRollout(ctx context.Context, group GroupPath, params *GetRolloutParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewGetRolloutRequest(c.Server, group, params)
@@ -7895,7 +7902,7 @@ func (c *Client) EditMembers(ctx context.Context, group GroupPath, body EditMemb
 // DeleteMember Remove a member
 //
 // The member's owner stops it, and its checkpoint is kept as a former value. If the workload or a worker also
-// lists the subscription by name, it keeps running.
+// lists the subscription by name, it keeps running. The name of an idle job retires that job.
 //
 // Corresponds with DELETE /v1/workloads/{group}/subscriptions/{name} (the `DeleteMember` operationId).
 func (c *Client) DeleteMember(ctx context.Context, group GroupPath, name SubscriptionPath, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -14890,9 +14897,6 @@ type ClientWithResponsesInterface interface {
 	// The service compares the values of the label `version` among the group's placed workers, or among its watched
 	// workers if it has no placed ones.
 	//
-	// For watched work, `verdict` is never `failing`, and is `complete` only when no old worker is left. Read
-	// `judgement` for the verdict without those two restrictions.
-	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /v1/workloads/{group}/rollout (the `GetRollout` operationId).
@@ -14960,7 +14964,7 @@ type ClientWithResponsesInterface interface {
 	// DeleteMemberWithResponse Remove a member
 	//
 	// The member's owner stops it, and its checkpoint is kept as a former value. If the workload or a worker also
-	// lists the subscription by name, it keeps running.
+	// lists the subscription by name, it keeps running. The name of an idle job retires that job.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -28776,9 +28780,6 @@ func (c *ClientWithResponses) RetrySubscriptionsWithResponse(ctx context.Context
 // The service compares the values of the label `version` among the group's placed workers, or among its watched
 // workers if it has no placed ones.
 //
-// For watched work, `verdict` is never `failing`, and is `complete` only when no old worker is left. Read
-// `judgement` for the verdict without those two restrictions.
-//
 // Returns a wrapper object for the known response body format(s).
 //
 // Corresponds with GET /v1/workloads/{group}/rollout (the `GetRollout` operationId).
@@ -28888,7 +28889,7 @@ func (c *ClientWithResponses) EditMembersWithResponse(ctx context.Context, group
 // DeleteMemberWithResponse Remove a member
 //
 // The member's owner stops it, and its checkpoint is kept as a former value. If the workload or a worker also
-// lists the subscription by name, it keeps running.
+// lists the subscription by name, it keeps running. The name of an idle job retires that job.
 //
 // Returns a wrapper object for the known response body format(s).
 //

@@ -7,7 +7,6 @@ import (
 	"strconv"
 
 	"github.com/coordsvc/coordsvc/client"
-	"github.com/coordsvc/coordsvc/internal/agent/keeper"
 )
 
 // ErrUnanswered means that the agent could not reach any server while it campaigned with Options.Once.
@@ -65,7 +64,7 @@ func (m *managedAgent) runTerm(leading context.Context, epoch int64, e *client.E
 	m.worker.Join() // with Options.Once, only the winner is a peer
 	c, err := m.start(map[string]string{"fencing_token": strconv.FormatInt(epoch, 10)})
 	if err != nil {
-		return term{notStarted: err, failure: failedError{exitStatus{code: keeper.ExitNotStarted}}}
+		return term{notStarted: err, failure: failedError{exitStatus{code: NotStartedCode(err)}}}
 	}
 	// The client stops leading a twentieth of the lease early, and the child is killed within half of that margin.
 	end := m.await(leading, c, e.Leads, m.opts.Lease/40)

@@ -3,12 +3,15 @@ package agent
 import (
 	"context"
 	"errors"
+	"io/fs"
 	"os"
+	"os/exec"
 	"sync"
 	"syscall"
 	"time"
 
 	"github.com/coordsvc/coordsvc/client"
+	"github.com/coordsvc/coordsvc/internal/agent/keeper"
 	"github.com/coordsvc/coordsvc/internal/agent/preemption"
 )
 
@@ -17,6 +20,16 @@ const EnvEndpoint = "COORDSVC_AGENT"
 
 // ErrNotStarted means that the child could not be started.
 var ErrNotStarted = errors.New("the command could not be started")
+
+// NotStartedCode returns the exit code that shells give for a command that has failed to start with err. It keeps the
+// agent's own failures apart from the child's.
+func NotStartedCode(err error) int {
+	const notFound = 127
+	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, exec.ErrNotFound) {
+		return notFound
+	}
+	return keeper.ExitNotStarted
+}
 
 // agent supervises one child process that chooses its own work, and reports it to the service.
 type agent struct {

@@ -12,7 +12,6 @@ import (
 	"syscall"
 
 	"github.com/coordsvc/coordsvc/client"
-	"github.com/coordsvc/coordsvc/internal/agent/keeper"
 )
 
 // envSubscriptions is the variable that tells the child its subscriptions.
@@ -45,7 +44,7 @@ func (a *agent) begin(ctx, life context.Context, w client.Options) (err error) {
 		}
 		err = fmt.Errorf("%w: %w", ErrNotStarted, err)
 		departure.Intent = client.HealthFailure
-		departure.Metadata = exitStatus{code: keeper.ExitNotStarted}.Metadata()
+		departure.Metadata = exitStatus{code: NotStartedCode(err)}.Metadata()
 	} else if a.opts.isJob() {
 		departure.Intent = client.HealthFailure
 	} else if !a.opts.Replacement {

@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"github.com/coordsvc/coordsvc/internal/api/apigen"
-	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/model/wire"
 	"github.com/coordsvc/coordsvc/internal/query"
 )
@@ -17,10 +16,11 @@ func (h *handlers) GetRollout(
 ) (apigen.GetRolloutResponseObject, error) {
 	report, err := h.reader.JudgeRollout(r.Group, strings.TrimSpace(wire.Value(r.Params.Version)))
 	out := apigen.GetRollout200JSONResponse{
-		Group: r.Group, Verdict: string(legacyVerdict(&report)), LongestGapSeconds: report.LongestGap.Seconds(),
+		Group: r.Group, Verdict: string(report.Verdict), LongestGapSeconds: report.LongestGap.Seconds(),
 		Versions: mapSlice(report.Versions, rolloutVersion), Counts: workloadCounts(report.Counts),
 		WaitingFor: orNull(report.WaitingFor), Uncertain: orNull(report.Uncertain),
 		LongestOverlapSeconds: orNull(report.LongestOverlap.Seconds()),
+		Crashes:               orNull(report.Crashes), Untested: orNull(report.Untested),
 	}
 	if report.Watched {
 		out.Watched = new(true)
@@ -43,15 +43,6 @@ func (h *handlers) GetRollout(
 		out.Version = out.Versions[n-1].Version
 	}
 	return out, err
-}
-
-// legacyVerdict returns the value of the field "verdict", from which older releases of the CLI take their exit code.
-// For watched work, it is never "failing", and is "complete" only when no old worker is left.
-func legacyVerdict(r *query.RolloutReport) model.Verdict {
-	if r.Watched && (r.Verdict != model.VerdictComplete || r.OldWorkers > 0) {
-		return model.VerdictProgressing
-	}
-	return r.Verdict
 }
 
 func rolloutVersion(v query.VersionReport) apigen.RolloutVersion {

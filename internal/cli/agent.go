@@ -4,10 +4,8 @@ import (
 	"cmp"
 	"crypto/rand"
 	"errors"
-	"io/fs"
 	"log/slog"
 	"os"
-	"os/exec"
 	"os/signal"
 	"runtime/debug"
 	"slices"
@@ -29,13 +27,6 @@ const (
 	envWatchPreemption    = "COORDSVC_AGENT_WATCH_PREEMPTION"
 	envPreemptionEndpoint = "COORDSVC_AGENT_PREEMPTION_ENDPOINT"
 	envDrainOnRebalance   = "COORDSVC_AGENT_DRAIN_ON_REBALANCE"
-)
-
-// The exit codes of env(1), nohup(1) and shells for a command that cannot be run. They keep the agent's own failures
-// apart from the child's.
-const (
-	exitNotExecutable = 126
-	exitNotFound      = 127
 )
 
 // agentFlags holds the flags of `coordsvc agent`.
@@ -169,10 +160,8 @@ func (f *agentFlags) run(cmd *cobra.Command, s *streams, args []string) error {
 	o.Signals = signals
 	code, err := agent.Run(cmd.Context(), *o)
 	switch {
-	case errors.Is(err, agent.ErrNotStarted) && (errors.Is(err, fs.ErrNotExist) || errors.Is(err, exec.ErrNotFound)):
-		return &exitError{exitNotFound, err}
 	case errors.Is(err, agent.ErrNotStarted):
-		return &exitError{exitNotExecutable, err}
+		return &exitError{agent.NotStartedCode(err), err}
 	case errors.Is(err, agent.ErrUnanswered), errors.Is(err, client.ErrUnconfirmed):
 		return &exitError{exitUnreachable, err}
 	case err != nil:

@@ -198,7 +198,7 @@ func rolloutNote(r *rest.RolloutRecord) string {
 		notes = append(notes, "work ran twice for up to "+lengthText(*r.LongestOverlapSeconds))
 	}
 	if isTrue(r.Uncertain) {
-		notes = append(notes, "the times are uncertain, because the store or the bus was down")
+		notes = append(notes, "the times are uncertain, because coordsvc, its store or the bus was down")
 	}
 	return strings.Join(notes, "; ")
 }

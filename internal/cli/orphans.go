@@ -108,7 +108,8 @@ func chooseOrphans(open []orphan, typed []string) (chosen []orphan, _ error) {
 		if found == nil {
 			return nil, &exitError{exitRefused, fmt.Errorf("nothing was dismissed, because %q is no open orphan%s",
 				name, cmp.Or(spelling.DidYouMean(name, names),
-					"; `coordsvc orphans` lists them. If a replacement runs it, `coordsvc drain` that worker first"))}
+					"; `coordsvc orphans` lists them. If a replacement runs it, `coordsvc drain` that worker first. "+
+						"An idle job is retired with `coordsvc workload remove`"))}
 		}
 		if slices.ContainsFunc(found, func(o orphan) bool { return o.value.Group != found[0].value.Group }) {
 			return nil, usageError("nothing was dismissed, because several groups have %q; give one with --group", name)

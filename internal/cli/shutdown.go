@@ -28,7 +28,7 @@ coordsvc has stored the notification.`,
   # after it has stopped
   coordsvc shutdown --group orders --instance-id "$HOSTNAME" --finished
   # after a job's successful run
-  coordsvc shutdown --group jobs --instance-id "$HOSTNAME-backup" --subscriptions backup --next-run-within 25h`,
+  coordsvc shutdown --group jobs --instance-id "$HOSTNAME-backup" --subscription backup --next-run-within 25h -q`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			message, err := peer.fields(cmd, s)
 			if err != nil {
@@ -67,7 +67,7 @@ func warnOfUnknownPeer(s *streams, response []byte, ofJob bool) {
 	switch {
 	case json.Unmarshal(response, &reply) != nil:
 	case ofJob && len(reply.Notification.Subscriptions) == 0:
-		s.warnf("coordsvc does not watch this job, because it has no name; add --subscriptions")
+		s.warnf("coordsvc does not watch this job, because it has no name; add --subscription")
 	case !ofJob && isTrue(reply.NeverSeen):
 		s.warnf("the group %q has had no heartbeat from %q; check --group and --instance-id",
 			reply.Notification.Group, reply.Notification.InstanceID)

@@ -73,6 +73,7 @@ func TestWorkloadFile_IsReadBackAsItWas(t *testing.T) {
 		StartWithinSeconds: 86400, ReturnWithinSeconds: 90, ReportWithinSeconds: new(0.0), WhenCutOff: rest.CutOffStop,
 		LogsURL:            new(`https://logs.example/?q={pod="{instance_id}"}#x`),
 		KeepRemovedSeconds: new(60.0), DismissAfterSeconds: new(0.0), SharedSubscriptions: new(true),
+		StableForSeconds: new(5.0),
 	}
 	asYAML, err := workloadFile(&w)
 	require.NoError(t, err)

@@ -80,7 +80,8 @@ func withoutMembers(ctx context.Context, client *clientFlags, group string, name
 func workloadRemoveCommand(s *streams) *cobra.Command {
 	client := &clientFlags{streams: s}
 	cmd := &cobra.Command{
-		Use: "remove GROUP SUBSCRIPTION...", Short: "Remove members, which stops them", Args: cobra.MinimumNArgs(2),
+		Use: "remove GROUP SUBSCRIPTION...", Short: "Remove members, which stops them, or retire idle jobs",
+		Args: cobra.MinimumNArgs(2),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			names, err := typedMembers(cmd, client, args[0], args[1:])
 			if err != nil {
@@ -90,7 +91,8 @@ func workloadRemoveCommand(s *streams) *cobra.Command {
 				return rest.MemberEdit{Remove: &names}
 			})
 			if err == nil && total.Removed == 0 {
-				s.warnf("none of them is a member of %q; a name of its workload is removed with `workload apply`", args[0])
+				s.warnf("none of them is a member or an idle job of %q; a name of its workload is removed with "+
+					"`workload apply`", args[0])
 				client.warnOfUnknownGroups(cmd.Context(), args[0])
 			}
 			return err

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"net/url"
+	"slices"
 	"strings"
 	"time"
 
@@ -22,10 +23,9 @@ func workloadWaitCommand(s *streams) *cobra.Command {
 		Use:   "wait GROUP --version V",
 		Short: "Wait until a rollout is complete, or fails",
 		Args:  cobra.ExactArgs(1),
-		Long: `Wait until a rollout is complete: only workers with the label version=V have or can get work, and
-nothing is moving or orphaned. Exit with 6 if that version is failing, and with 5 if the wait times
-out. If the workers choose their own work, a crash loop gives 6 only with --fail-fast, and
---allow-idle accepts old workers that stay up without work, as in a blue/green deploy.`,
+		Long: `Wait until a rollout is complete: only workers with the label version=V have or can get work,
+nothing is moving or orphaned, and the version has lasted for the workload's stable_for. Exit with 6
+as soon as that version is failing, and with 5 if the wait times out.`,
 		Example: `  coordsvc workload wait orders --version "$TAG" --wait-timeout 15m`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			w.group = args[0]
@@ -39,6 +39,10 @@ out. If the workers choose their own work, a crash loop gives 6 only with --fail
 			}
 			w.client.warnOfUnknownGroups(cmd.Context(), w.group)
 			err := await(cmd.Context(), w.client, limit, w.look)
+			if exitCode(err) == exitWaitEnded && w.isPartial() {
+				err = fmt.Errorf("%w\nA group is one deployment. If you deploy only a part of %s, give that part a "+
+					"group of its own.", err, w.group) //nolint:staticcheck // a paragraph for people
+			}
 			if w.last.text != nil {
 				err = cmp.Or(err, w.client.printJSON(w.last))
 			}
@@ -46,8 +50,9 @@ out. If the workers choose their own work, a crash loop gives 6 only with --fail
 		},
 	}
 	cmd.Flags().StringVar(&w.version, "version", "", "the new workers' version label (required)")
-	cmd.Flags().BoolVar(&w.failFast, "fail-fast", false,
-		"exit with 6 as soon as watched workers are in a crash loop")
+	cmd.Flags().BoolVar(&w.failFast, "fail-fast", true, "with false, keep waiting although the version is failing")
+	cmd.Flags().BoolVar(&w.allowUntested, "allow-untested", false,
+		"pass a version that has never run, if the group is an idle job or has scaled to zero")
 	cmd.Flags().BoolVar(&w.allowIdle, "allow-idle", false,
 		"don't wait for watched workers of other versions that have no work")
 	parse.LengthVar(cmd.Flags(), &limit, "wait-timeout", 10*time.Minute, "longest time to wait")
@@ -57,9 +62,12 @@ out. If the workers choose their own work, a crash loop gives 6 only with --fail
 
 // rolloutWait waits for the verdict on one version.
 type rolloutWait struct {
-	client              *clientFlags
-	group, version      string
-	failFast, allowIdle bool
+	client                             *clientFlags
+	group, version                     string
+	failFast, allowIdle, allowUntested bool
+	// oldFailures is set if the version had failed and no longer ran when the wait began. It counts the failures so
+	// far, which say nothing about this deploy.
+	oldFailures *int
 	// hasWaited is true once a poll has found the rollout unfinished.
 	hasWaited bool
 	last      decoded[rest.Rollout]
@@ -84,26 +92,72 @@ func (w *rolloutWait) look(ctx context.Context) error {
 		return errors.New("the answer has no versions")
 	}
 	judged := &r.Versions[len(r.Versions)-1]
+	w.trackOldFailures(r, judged, hasWaited)
 	switch j := r.Judgement; {
-	case r.Verdict == "complete", j != nil && j.Verdict == "complete" && w.allowIdle:
+	case r.Verdict == "complete" && j != nil && j.OldWorkers > 0 && !w.allowIdle:
+		return pending("%s, but without --allow-idle the wait also needs the idle workers of other versions to "+
+			"stop, and %d remained", printable(j.Summary), j.OldWorkers)
+	case r.Verdict == "complete":
 		w.printComplete(r, judged)
-		if !hasWaited && j != nil && j.NewestWorkerSeconds != nil {
-			w.client.streams.warnf("%s was complete before the wait began, and its newest worker started %s ago; "+
-				"if you have deployed the same version again, this says nothing about that deploy",
-				w.version, lengthText(*j.NewestWorkerSeconds))
+		if !hasWaited && j != nil {
+			w.warnOfEarlierDeploy(j)
 		}
 		return nil
 	case r.Verdict == "failing":
-		return &exitError{exitRolloutFails, fmt.Errorf("%s is failing%s", w.version, w.causes(ctx, judged.Failing))}
-	case j != nil && j.Verdict == "complete":
-		return pending("%s, but without --allow-idle the wait also needs the idle workers of other versions to "+
-			"stop, and %d remained", printable(j.Summary), j.OldWorkers)
-	case j != nil && j.Verdict == "failing":
-		return w.crashLoop(errors.New(printable(j.Summary)))
+		return w.failing(ctx, r, judged)
+	case isTrue(r.Untested) && w.allowUntested:
+		w.client.printf("%s has not run yet, and the group is at rest\n", w.version)
+		return nil
+	case isTrue(r.Untested):
+		return pending("%s has not run, because the group is at rest; --allow-untested accepts that", w.version)
 	case j != nil:
-		return pending("%s%s", printable(j.Summary), waitingFor(r))
+		return pending("%s", printable(j.Summary))
 	}
 	return w.progress(r, judged)
+}
+
+// trackOldFailures sets oldFailures at the first poll, and clears it once the version fails again or recovers.
+func (w *rolloutWait) trackOldFailures(r *rest.Rollout, judged *rest.RolloutVersion, hasWaited bool) {
+	failures := judged.BadRuns + *cmp.Or(r.Crashes, new(0))
+	switch {
+	case r.Verdict != "failing", w.oldFailures != nil && failures > *w.oldFailures:
+		w.oldFailures = nil
+	case w.oldFailures != nil, !hasWaited && judged.Workers == 0:
+		w.oldFailures = &failures
+	}
+}
+
+func (w *rolloutWait) failing(ctx context.Context, r *rest.Rollout, judged *rest.RolloutVersion) error {
+	if w.oldFailures != nil {
+		return pending("%s had failed before the wait began, and has not lasted since", w.version)
+	}
+	var text string
+	if r.Judgement != nil {
+		text = printable(r.Judgement.Summary)
+	} else {
+		text = w.version + " is failing" + w.causes(ctx, judged.Failing)
+	}
+	if !w.failFast {
+		return pending("%s", text)
+	}
+	return &exitError{exitRolloutFails, errors.New(text)}
+}
+
+func (w *rolloutWait) warnOfEarlierDeploy(j *rest.RolloutJudgement) {
+	age := ""
+	if j.NewestWorkerSeconds != nil {
+		age = ", and its newest worker started " + lengthText(*j.NewestWorkerSeconds) + " ago"
+	}
+	w.client.streams.warnf("%s was complete before the wait began%s; if you have deployed the same version again, "+
+		"this says nothing about that deploy", w.version, age)
+}
+
+// isPartial reports whether the last poll has found work on the awaited version, and on another.
+func (w *rolloutWait) isPartial() bool {
+	versions := w.last.value.Versions
+	hasWork := func(v rest.RolloutVersion) bool { return v.Subscriptions > 0 }
+	last := len(versions) - 1
+	return last > 0 && hasWork(versions[last]) && slices.ContainsFunc(versions[:last], hasWork)
 }
 
 func (w *rolloutWait) printComplete(r *rest.Rollout, judged *rest.RolloutVersion) {
@@ -115,10 +169,14 @@ func (w *rolloutWait) printComplete(r *rest.Rollout, judged *rest.RolloutVersion
 	if r.LongestOverlapSeconds != nil {
 		overlap = fmt.Sprintf(", and the longest overlap %.1fs", *r.LongestOverlapSeconds)
 	}
+	if judged.Workers == 0 {
+		w.client.printf("%s is complete, and the group is at rest\n", w.version)
+		return
+	}
 	w.client.printf("%s is complete: %d %s %d of %d subscriptions; the longest gap was %.1fs%s\n",
 		w.version, judged.Workers, serve, r.Counts.Served, r.Counts.Declared, r.LongestGapSeconds, overlap)
 	if isTrue(r.Uncertain) {
-		w.client.streams.warnf("the longest gap is uncertain, because the store or the bus was down")
+		w.client.streams.warnf("the longest gap is uncertain, because coordsvc, its store or the bus was down")
 	}
 	if r.Steps != nil && r.Stepped != nil {
 		w.client.streams.warnf("a step has run on %s for %d of %d subscriptions", w.version, *r.Stepped, *r.Steps)
@@ -129,15 +187,6 @@ func (w *rolloutWait) printComplete(r *rest.Rollout, judged *rest.RolloutVersion
 	if r.Counts.Missing > 0 {
 		w.client.streams.warnf("subscriptions without a worker: %d; see `coordsvc workload show`", r.Counts.Missing)
 	}
-}
-
-// crashLoop returns the error for a crash loop. That ends the wait only with --fail-fast, because existing scripts
-// expect such a wait to time out.
-func (w *rolloutWait) crashLoop(err error) error {
-	if w.failFast {
-		return &exitError{exitRolloutFails, err}
-	}
-	return pending("%v", err)
 }
 
 func waitingFor(r *rest.Rollout) string {

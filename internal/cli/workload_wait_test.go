@@ -29,22 +29,52 @@ func TestWorkloadWait_ExitsWithTheVerdict(t *testing.T) {
 }
 
 func TestWorkloadWait_PrintsTheJudgementOfWatchedWork(t *testing.T) {
-	const rollout = `{"verdict": %q, "watched": true, "versions": [{"version": "v2"}],
+	const rollout = `{"verdict": %q, "watched": true, "versions": [{"version": "v2", "workers": 1}],
 		"judgement": {"verdict": %q, "summary": "SUMMARY", "old_workers": 3, "newest_worker_seconds": 7200}}`
 	for _, tt := range []struct {
-		released, verdict, flag string
-		code                    int
-		says                    string
+		verdict, flag string
+		code          int
+		says          string
 	}{
-		{"progressing", "failing", "--fail-fast", 6, "SUMMARY"},
-		{"progressing", "complete", "--wait-timeout=1s", 5, "SUMMARY.*--allow-idle.*idle workers.*3 remained after 1s"},
-		{"progressing", "complete", "--allow-idle", 0, "v2 is complete"},
-		{"complete", "complete", "--fail-fast", 0, "complete before the wait began.* started 2h ago"},
+		{"failing", "--wait-timeout=1m", 6, "SUMMARY"},
+		{"complete", "--wait-timeout=1s", 5, "SUMMARY.*--allow-idle.*idle workers.*3 remained after 1s"},
+		{"complete", "--allow-idle", 0, "v2 is complete"},
+		{"complete", "--allow-idle", 0, "complete before the wait began.* started 2h ago"},
 	} {
-		service := newFakeService(t, answer{status: http.StatusOK, body: fmt.Sprintf(rollout, tt.released, tt.verdict)})
+		service := newFakeService(t, answer{status: http.StatusOK, body: fmt.Sprintf(rollout, tt.verdict, tt.verdict)})
 		code, out, errOut := execute(t, nil, "workload", "wait", "g", "--version", "v2", tt.flag,
 			"--server", service.URL)
 		assert.Equal(t, tt.code, code, tt)
 		assert.Regexp(t, tt.says, out+errOut)
+	}
+}
+
+func TestWorkloadWait_JudgesOnlyTheDeployThatItWaitsFor(t *testing.T) {
+	poll := func(verdict string, workers, crashes int, more string) answer {
+		return answer{status: http.StatusOK, body: fmt.Sprintf(`{"verdict": %q, "crashes": %d, %s
+			"versions": [{"version": "v1", "subscriptions": 1}, {"version": "v2", "workers": %d, "subscriptions": %[4]d}]}`,
+			verdict, crashes, more, workers)}
+	}
+	known := answer{status: http.StatusOK, body: `{"items": [{"group": "g"}], "total": 1}`}
+	const untested = `"untested": true,`
+	for name, tt := range map[string]struct {
+		polls []answer
+		flag  string
+		code  int
+		says  string
+	}{
+		"an earlier failure": {
+			[]answer{poll("failing", 0, 3, ""), poll("failing", 1, 3, ""), poll("complete", 1, 3, "")}, "-q", 0, "",
+		},
+		"it crashes again":   {[]answer{poll("failing", 0, 3, ""), poll("failing", 0, 4, "")}, "-q", 6, "v2 is failing"},
+		"it fails meanwhile": {[]answer{poll("progressing", 1, 0, ""), poll("failing", 0, 3, "")}, "-q", 6, "v2 is failing"},
+		"at rest":            {[]answer{poll("progressing", 0, 0, untested)}, "--wait-timeout=1s", 5, "--allow-untested"},
+		"at rest, accepted":  {[]answer{poll("progressing", 0, 0, untested)}, "--allow-untested", 0, "has not run yet"},
+		"a part of a group":  {[]answer{poll("progressing", 1, 0, "")}, "--wait-timeout=1s", 5, "A group is one deployment"},
+	} {
+		service := newFakeService(t, append([]answer{known}, tt.polls...)...)
+		code, out, errOut := execute(t, nil, "workload", "wait", "g", "--version", "v2", tt.flag, "--server", service.URL)
+		assert.Equal(t, tt.code, code, name)
+		assert.Contains(t, out+errOut, tt.says, name)
 	}
 }

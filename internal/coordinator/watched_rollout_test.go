@@ -94,13 +94,13 @@ func TestRollouts_OfWorkersThatChooseTheirWork(t *testing.T) {
 				delete(c.running, "new")
 				c.live(300)
 			}
-		}, []string{"[v1] to v2: failing (it was undone)"}},
+		}, []string{"[v1] to v2: failing (" + rolledBack + ")"}},
 		"a canary is undone": {func(c *choosers) {
 			c.start("new", "v2", "c")
 			c.live(30)
 			c.finish("new")
 			c.start("old", "v1", "a", "b", "c")
-		}, []string{"[v1] to v2: abandoned (it was undone)"}},
+		}, []string{"[v1] to v2: abandoned (" + rolledBack + ")"}},
 		"a second version stays": {
 			func(c *choosers) { c.start("new", "v2", "c") }, []string{"[v1] to v2: progressing ()"},
 		},

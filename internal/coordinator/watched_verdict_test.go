@@ -15,6 +15,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
+const rolledBack = "v2 no longer runs, and v1 has its work"
+
 func (c *choosers) newest() query.RolloutRecord {
 	records, err := c.Reader().Rollouts("g")
 	require.NoError(c.t, err)
@@ -68,7 +70,8 @@ func TestJudgeRollout_ACanaryIsOnHoldUntilItIsPromoted(t *testing.T) {
 		c.live(119)
 		assert.Equal(c.t, "changing: the rollout of v2 is going well: 1 of 2 workers on this version", c.health())
 		c.live(11 * 60)
-		assert.Equal(c.t, "progressing: the rollout of v2 is on hold: 1 of 2 workers on this version", c.verdict())
+		assert.Equal(c.t, "progressing: the rollout of v2 is on hold: 1 of 2 workers on this version; "+
+			"waiting for the other versions to give up their work", c.verdict())
 		assert.Equal(c.t, "fine: 3 subscriptions are running", c.health())
 		assert.NotNil(c.t, c.Reader().Progress("g").Rollout)
 		c.live(50 * 60)
@@ -78,7 +81,7 @@ func TestJudgeRollout_ACanaryIsOnHoldUntilItIsPromoted(t *testing.T) {
 		c.start("new", "v2", "a", "b")
 		c.live(2)
 		assert.Equal(c.t, model.OutlookWell, c.Reader().Progress("g").Rollout.Outlook)
-		c.live(11)
+		c.live(60)
 		assert.Equal(c.t, []string{"[v1] to v2: complete ()"}, c.rollouts())
 		assert.Equal(c.t, "fine: 3 subscriptions are running", c.health())
 	})
@@ -97,7 +100,7 @@ func TestFollowRollouts_ARecreateStartsAtItsFirstDrain(t *testing.T) {
 				c.running[id].Labels[model.VersionLabel] = "v2"
 				c.live(5)
 			}
-			c.live(10)
+			c.live(60)
 			r := c.newest()
 			require.Equal(c.t, model.VerdictComplete, r.Verdict, id)
 			assert.Equal(c.t, 25*time.Second, r.BeganAt.Sub(drained), id)
@@ -143,7 +146,7 @@ func TestJudgeRollout_ACrashLoopWithDoublingDelaysPagesOnce(t *testing.T) {
 			assert.Equal(c.t, []model.EventType{raised}, c.alarms(), name)
 			c.live(10)
 			assert.Equal(c.t, []model.EventType{raised, ended}, c.alarms(), name)
-			assert.Equal(c.t, "failing: the rollout of v2 failed: it was undone", c.verdict(), name)
+			assert.Equal(c.t, "failing: the rollout of v2 failed: "+rolledBack, c.verdict(), name)
 
 			c.live(14 * 60)
 			crash(c, 7)
@@ -177,12 +180,12 @@ func TestJudgeRollout_ARollbackIsNotCalledFailing(t *testing.T) {
 		assert.Equal(c.t, "new 1:39 1:42 crashed", c.runs("a")[0])
 		c.start("again", "v1", "a", "b")
 		c.live(2)
-		assert.Equal(c.t, "failing: the rollout of v2 failed, and has been rolled back", c.verdict())
+		assert.Equal(c.t, "failing: the rollout of v2 failed: "+rolledBack, c.verdict())
 		status := health.Of(c.View(), time.Now(), model.SubscriptionKey{Group: "g", Subscription: "a"})
 		assert.Equal(c.t, health.Served, status.State)
 		c.live(65)
 		assert.Equal(c.t, "fine: 2 subscriptions are running", c.health())
-		assert.Equal(c.t, []string{"[v1] to v2: failing (it was undone)"}, c.rollouts())
+		assert.Equal(c.t, []string{"[v1] to v2: failing (" + rolledBack + ")"}, c.rollouts())
 	})
 }
 
@@ -192,7 +195,7 @@ func TestJudgeRollout_IsCompleteWhileBlueStandsBy(t *testing.T) {
 		c.live(300)
 		c.start("green", "v2", "a", "b")
 		c.start("old", "v1")
-		c.live(9)
+		c.live(59)
 		assert.Equal(c.t, model.VerdictProgressing, c.newest().Verdict)
 		c.live(3)
 		report, err := c.Reader().JudgeRollout("g", "v2")
@@ -208,7 +211,7 @@ func TestJudgeRollout_IsCompleteWhileBlueStandsBy(t *testing.T) {
 
 		c.start("green", "v2")
 		c.start("old", "v1", "a", "b")
-		c.live(12)
+		c.live(62)
 		assert.Equal(c.t, []string{"[v2] to v1: complete ()", "[v1] to v2: complete ()"}, c.rollouts())
 	})
 }
@@ -263,9 +266,9 @@ func TestFollowRollouts_ACanaryGoesOnAfterASecondOneIsUndone(t *testing.T) {
 		c.live(100)
 		c.finish("old")
 		c.start("promoted", "v2", "a", "b")
-		c.live(15)
+		c.live(65)
 		assert.Equal(c.t, []string{
-			"[v1] to v2: complete ()", "[v1 v2] to v3: abandoned (it was undone)",
+			"[v1] to v2: complete ()", "[v1 v2] to v3: abandoned (v3 no longer runs, and v1 has its work)",
 			"[v1] to v2: abandoned (it was replaced by v3)",
 		}, c.rollouts())
 	})

@@ -68,6 +68,9 @@ const (
 	EventSubscriptionUnsaved      EventType = "subscription.unsaved"
 	EventSubscriptionUnsavedEnded EventType = "subscription.unsaved_ended"
 
+	// EventRolloutJudged means that a rollout has become complete, failing or abandoned.
+	EventRolloutJudged EventType = "rollout.judged"
+
 	// EventRunFailed reports the failed and crashed runs of one worker.
 	EventRunFailed EventType = "run.failed"
 
@@ -184,6 +187,8 @@ type EventData struct {
 	Version string `json:"version,omitempty"`
 	End     RunEnd `json:"end,omitempty"`
 	Detail  string `json:"detail,omitempty"`
+	// Verdict is set in rollout.judged, together with Version and Detail.
+	Verdict Verdict `json:"verdict,omitempty"`
 	// CrashLoop is true in a subscription.orphaned about workers that keep crashing.
 	CrashLoop bool `json:"crash_loop,omitempty"`
 

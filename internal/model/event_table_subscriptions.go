@@ -1,6 +1,6 @@
 package model
 
-// subscriptionEvents has the rows of subscription.* and run.*.
+// subscriptionEvents has the rows of subscription.*, rollout.* and run.*.
 func subscriptionEvents() []EventSpec {
 	return []EventSpec{
 		{
@@ -154,7 +154,8 @@ func subscriptionEvents() []EventSpec {
 				Ended: EventSubscriptionUnderstaffedEnded, Rank: 25,
 				Noun: NounWorker, State: "missing",
 				Resolved: "no worker is missing",
-				Advice:   "Start more workers. If fewer are enough, lower min_workers in the workload.",
+				Advice: "Start more workers, or find out why those that run report no work. If fewer are enough, " +
+					"lower min_workers in the workload.",
 			},
 		},
 		{
@@ -165,8 +166,9 @@ func subscriptionEvents() []EventSpec {
 		},
 		{
 			Type: EventRolloutFailing, Tone: ToneAttention, Sentence: "Alarm: {work} kept failing in the rollout.",
-			Meaning: "The verdict of the group's rollout has become `failing`. The event names up to 20 " +
-				"subscriptions that fail on the new version.",
+			Meaning: "The verdict of a rollout of placed work has become `failing`. The event names up to 20 " +
+				"subscriptions that fail on the new version. Watched workers that keep crashing raise " +
+				"`subscription.orphaned` instead, and `rollout.judged` reports the verdict for both kinds of work.",
 			Action: "Undo the rollout, or repair the cause. `coordsvc workload history` shows the error.",
 			Keys:   "group epoch subscriptions (version)",
 			Alarm: &AlarmSpec{
@@ -219,6 +221,13 @@ func subscriptionEvents() []EventSpec {
 			Meaning: "The alarm has ended. `reason` is `saved`, `paused` or `retired`.",
 			Action:  "Close the incident.",
 			Keys:    "group epoch subscriptions reason",
+		},
+		{
+			Type: EventRolloutJudged, Tone: ToneNeutral, Sentence: "The rollout of {version} is {verdict}.",
+			Meaning: "A rollout of placed or watched work has become `complete`, `failing` or `abandoned`. One " +
+				"rollout can get several verdicts, for example if its version crashes after it was complete.",
+			Action: "Promote a complete version, or roll a failing one back.",
+			Keys:   "group epoch verdict (version) (detail)",
 		},
 		{
 			Type: EventRunFailed, Tone: ToneAttention, Sentence: "{work} {end} on {worker}.",

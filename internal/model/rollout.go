@@ -18,8 +18,6 @@ type Outlook int
 // The outlooks of a current rollout, the worst first. An ended rollout has NoOutlook.
 const (
 	NoOutlook Outlook = iota
-	// OutlookRolledBack means that the rollout was failing, and that its work is back on the other versions.
-	OutlookRolledBack
 	OutlookFailing
 	OutlookPaused
 	// OutlookCrashing means that a worker of the new version has crashed, and has not recovered yet.
@@ -48,6 +46,8 @@ type Judgement struct {
 	Subject, Phrase, Detail string
 	// Active is true while the rollout makes its group's health "changing".
 	Active bool
+	// Untested is true if the version has not run, and nothing else does because the group is at rest.
+	Untested bool
 	// Parked is true once the rollout has been on hold for so long that the dashboard stops featuring it.
 	Parked bool
 }

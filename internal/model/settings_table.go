@@ -42,6 +42,10 @@ func groupSettings() []GroupSetting {
 			Field: func(w *Workload) any { return &w.DismissAfter }, Range: Range{Most: 30 * day, CanBeOff: true},
 		},
 		{
+			Key: "stable_for", Help: "how long a version must last for its rollout to be complete",
+			Field: func(w *Workload) any { return &w.StableFor }, Range: Range{Least: time.Second, Most: time.Hour},
+		},
+		{
 			Key: "min_workers", Help: "how many workers the group needs; 0: it scales to zero",
 			Field: func(w *Workload) any { return &w.MinWorkers }, Range: Range{MostCount: 1_000_000},
 		},

@@ -30,6 +30,8 @@ type Workload struct {
 	// DismissAfter is how long an undeclared orphan may go without a worker before it is dismissed automatically. 0
 	// means never.
 	DismissAfter time.Duration `json:"dismiss_after_ns,omitempty"`
+	// StableFor is how long a version must last for its rollout to be complete.
+	StableFor time.Duration `json:"stable_for_ns,omitempty"`
 	// MinWorkers is how many workers the group needs, or nil. 0 says that it may be left without any work.
 	MinWorkers *int `json:"min_workers,omitempty"`
 	// WatchOnly turns placement off.
@@ -43,7 +45,7 @@ type Workload struct {
 
 // DefaultWorkload applies to a group that declares none.
 func DefaultWorkload(group string) Workload {
-	return Workload{Group: group, AlertAfter: 30 * time.Second, StartWithin: 5 * time.Minute}
+	return Workload{Group: group, AlertAfter: 30 * time.Second, StartWithin: 5 * time.Minute, StableFor: time.Minute}
 }
 
 // ScalesToZero reports whether the group may be left without any work.

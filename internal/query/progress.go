@@ -62,7 +62,7 @@ func progressOf(v *state.State, group string, now time.Time) Progress {
 	p.MovedAt = lastChange(r, &p.Rollout.Log)
 	if p.Outlook() == model.OutlookWell {
 		running := float64(p.Segments.New+p.Segments.Old) / float64(max(p.Segments.Total(), 1))
-		p.Remaining = estimateRemaining(now.Sub(r.Start()), v.NewVersionShare(r)*running)
+		p.Remaining = estimateRemaining(movingTime(r, p.Rollout.Log.Samples, now), v.NewVersionShare(r)*running)
 	}
 	return p
 }
@@ -87,10 +87,21 @@ func shownRollout(v *state.State, group string, now time.Time) *state.Rollout {
 	return cmp.Or(activeRollout(v, group, now), ended)
 }
 
+// movingTime returns for how long a rollout has been under way, without the times in which it was on hold.
+func movingTime(r *state.Rollout, samples []state.Sample, now time.Time) time.Duration {
+	elapsed := now.Sub(r.Start())
+	for i := 1; i < len(samples); i++ {
+		if still := samples[i].Time().Sub(model.Later(samples[i-1].Time(), r.Start())); still >= peers.OnHoldAfter {
+			elapsed -= still
+		}
+	}
+	return elapsed
+}
+
 // estimateRemaining extrapolates a rollout's remaining time from the part that is done. It returns 0 early in the
-// rollout, when there is too little data.
+// rollout, when there is too little data, and once all work has moved.
 func estimateRemaining(elapsed time.Duration, done float64) time.Duration {
-	if done < 0.15 || elapsed < 10*time.Second {
+	if done < 0.15 || done >= 1 || elapsed < 10*time.Second {
 		return 0
 	}
 	return max(time.Duration(float64(elapsed)*(1-done)/done), time.Second)

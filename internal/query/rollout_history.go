@@ -11,6 +11,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/rules/notify"
 	"github.com/coordsvc/coordsvc/internal/rules/peers"
+	"github.com/coordsvc/coordsvc/internal/rules/placement"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -103,10 +104,23 @@ func judgePlaced(v *state.State, r *state.Rollout, log *state.RolloutLog, now ti
 		return is(model.VerdictProgressing, model.OutlookErring, "has failed runs, which will be tried again")
 	case notify.HasAlarm(v, r.Group):
 		return is(model.VerdictProgressing, model.OutlookTroubled, "goes on, but the group needs attention")
+	case describeLasting(v, r, now) != "":
+		lasting := is(model.VerdictProgressing, model.OutlookWell, "is going well")
+		lasting.Detail = "waiting for " + describeLasting(v, r, now)
+		return lasting
 	case now.Sub(lastChange(r, log)) > peers.OnHoldAfter && v.Peers.CountWithStatus(r.Group, model.StatusDraining) == 0:
 		return is(model.VerdictProgressing, model.OutlookOnHold, "is on hold")
 	}
 	return is(model.VerdictProgressing, model.OutlookWell, "is going well")
+}
+
+// describeLasting says how much longer a placed version must last that has replaced all others, or returns "".
+func describeLasting(v *state.State, r *state.Rollout, now time.Time) string {
+	left := r.MovedAt.Add(placement.MustLast(v, r)).Sub(now)
+	if left <= 0 || v.Peers.AnyOnOldVersion(r) || !v.Peers.AnyOnNewVersion(r) || v.Tally(r.Group).Missing() > 0 {
+		return ""
+	}
+	return peers.DescribeLasting(left)
 }
 
 // lastChange returns when a rollout's subscription counts last changed.

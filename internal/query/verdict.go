@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"time"
 
+	"github.com/coordsvc/coordsvc/internal/failures"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/rules/peers"
 	"github.com/coordsvc/coordsvc/internal/rules/placement"
@@ -12,7 +13,7 @@ import (
 
 // RolloutReport has the verdict on one version of a group's workers, and the figures behind it.
 type RolloutReport struct {
-	// For placed work, only the Verdict of the Judgement is set.
+	// For placed work, only Verdict and Untested are set.
 	model.Judgement
 
 	Now time.Time
@@ -27,12 +28,14 @@ type RolloutReport struct {
 	Counts    Counts
 	// Steps counts the unpaused subscriptions that are steps, and Stepped those whose last success was on that version.
 	Steps, Stepped int
-	// WaitingFor names one thing that keeps a watched group from being complete, apart from other versions, or is "".
+	// WaitingFor names one thing that keeps the version from being complete, apart from other versions, or is "".
 	WaitingFor string
 	// Watched is true if the workers choose their own work.
 	Watched bool
 	// OldWorkers counts the workers of other versions that have work, could get some, or are still shutting down.
 	OldWorkers int
+	// Crashes counts the crashed processes in the newest rollout of the judged version.
+	Crashes int
 	// Number identifies the newest rollout of the judged version, or is 0.
 	Number uint64
 }
@@ -62,6 +65,7 @@ func (rd *Reader) JudgeRollout(group, version string) (RolloutReport, error) {
 			report.LongestGap = max(report.LongestGap, r.LongestGap)
 			report.LongestOverlap = max(report.LongestOverlap, r.LongestOverlap)
 			report.Uncertain = r.Uncertain
+			report.Crashes = v.LogOf(r).CrashCount
 		}
 	}
 	if rd.rules.Settings(v, group).Shared {
@@ -121,13 +125,23 @@ func (rd *Reader) baseReport(v *state.State, group, version string, now time.Tim
 	switch {
 	case report.Watched:
 		report.Judgement = peers.JudgeVersion(v, group, judged.Name, now, rd.lastHeardFunc(now))
-		report.WaitingFor = peers.WhyNotComplete(v, group, judged.Name, rd.lastHeardFunc(now))
+		report.WaitingFor = peers.WhyNotComplete(v, group, judged.Name, now, rd.lastHeardFunc(now))
 	case len(judged.Failing) > 0:
 		report.Verdict = model.VerdictFailing
 	case report.hasReplacedAll(v, group) && isSettled(v, group, judged, now):
 		report.Verdict = model.VerdictComplete
+	case peers.IsAtRest(v, group):
+		last := cmp.Or(v.Rollouts.Newest(group), &state.Rollout{})
+		report.Verdict = model.VerdictComplete
+		if last.Version != judged.Name || last.End != state.RolloutComplete {
+			report.Verdict = model.VerdictProgressing
+			report.Untested = last.Version != judged.Name
+		}
 	default:
 		report.Verdict = model.VerdictProgressing
+		if r := v.Rollouts.Current(group); r != nil && r.Version == judged.Name {
+			report.WaitingFor = describeLasting(v, r, now)
+		}
 	}
 	return report
 }
@@ -162,10 +176,14 @@ func (r *RolloutReport) hasReplacedAll(v *state.State, group string) bool {
 // work.
 func isSettled(v *state.State, group string, judged *VersionReport, now time.Time) bool {
 	newest := cmp.Or(v.Rollouts.Newest(group), &state.Rollout{})
+	mustLast := v.Workloads.Of(group).StableFor
+	if newest.End == state.RolloutComplete && newest.Version == judged.Name && !judged.Began.After(newest.EndedAt) {
+		mustLast = min(mustLast, failures.MinHealthyRun) // the version has lasted, and members keep coming
+	}
 	for _, x := range v.Placements.All(group) {
 		marked := x.VersionFailures != nil && x.VersionFailures.Version == judged.Name
 		works := x.IsWorking() && x.Preparation == nil && !x.Failing() && !marked &&
-			!now.Before(placement.WorkedAt(v, x))
+			!now.Before(placement.WorkedAt(v, x, mustLast))
 		downBefore := !x.Owned() && x.Unserved && x.Streak == 0 && x.DownSince.Before(judged.Began)
 		if !works && !downBefore && !placement.IsExcused(v, x, newest) {
 			return false

@@ -5,8 +5,10 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/state"
 )
 
 const jobPeriod = 5 * time.Minute
@@ -69,6 +71,20 @@ func TestUpdateJobs(t *testing.T) {
 			l.passes(4 * time.Minute)
 			l.exits("b", good)
 		}, []string{"40s orphaned [s]", "5m0s orphaned_ended [s]"}, idle},
+		"it becomes a lasting worker": {func(l *timeline) {
+			l.runs("a", good)
+			l.starts("b", nil, "s")
+			l.passes(3 * jobPeriod)
+		}, nil, "^fine: 1 subscription is running"},
+		"it is retired while idle": {func(l *timeline) {
+			l.runs("a", good)
+			require.NoError(l.t, l.entry(func(d *state.Draft) error {
+				edit := model.MemberEdit{Remove: []string{"s"}}
+				_, err := l.rules.Placement().EditMembers(d, model.DefaultGroup, edit, &model.MemberCounts{})
+				return err
+			}))
+			l.passes(3 * jobPeriod)
+		}, nil, "^fine: it has no subscriptions"},
 		"a quick retry": {func(l *timeline) {
 			l.beginsRun("a")
 			l.exits("a", bad)

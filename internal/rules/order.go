@@ -63,6 +63,7 @@ func (r *Rules) Reconcile(d *state.Draft) {
 		peers.OpenDelayed,
 		peers.EndFlapping,
 		r.Takeover().AssignPlanned,
+		markUncertain,
 		logRollouts,
 		// Finally, delete old records.
 		r.Peers().ForgetDeparted,

@@ -72,7 +72,7 @@ func TestWhyNotComplete_AStreakThatIsNoLoopHoldsForAMinute(t *testing.T) {
 	l.succession(func(_ int, hb *model.Heartbeat) { onVersion("v1")(hb) },
 		func(id string) { l.exits(id, model.IntentHealthFailure) }, 5*time.Minute)
 	waitsFor := func() string {
-		return peers.WhyNotComplete(&l.draft.State, model.DefaultGroup, "v1", l.draft.LastHeard)
+		return peers.WhyNotComplete(&l.draft.State, model.DefaultGroup, "v1", l.now, l.draft.LastHeard)
 	}
 	l.passes(55 * time.Second)
 	assert.Contains(t, waitsFor(), "a worker to last for 1m0s")

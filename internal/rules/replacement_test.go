@@ -252,7 +252,7 @@ func TestUpdateCrashes_AReplacementHidesNoCrashLoop(t *testing.T) {
 			w.waits(timeout / 3)
 		}
 		assert.Zero(t, w.draft.Peers.CountWatched(model.DefaultGroup))
-		assert.Contains(t, peers.WhyNotComplete(&w.draft.State, model.DefaultGroup, "", w.draft.LastHeard),
+		assert.Contains(t, peers.WhyNotComplete(&w.draft.State, model.DefaultGroup, "", w.now, w.draft.LastHeard),
 			"a worker that takes over from the replacement "+id)
 		w.ends(id, model.IntentPreemption, true)
 	}

@@ -1,6 +1,7 @@
 package rules
 
 import (
+	"slices"
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/state"
@@ -20,6 +21,26 @@ func logRollouts(d *state.Draft) {
 	}
 	if !d.IsEmpty() || d.Now.Sub(d.LogsStoredAt).Abs() >= storeAloneEvery {
 		d.StoreLogs()
+	}
+}
+
+// markUncertain marks the rollouts that are under way just after a restart or a failover. Nobody knows what their
+// workers have done meanwhile.
+func markUncertain(d *state.Draft) {
+	if !d.Now.Before(d.QuietUntil) || !d.Terms.HasEarlier() {
+		return
+	}
+	for _, old := range slices.Collect(d.CurrentRollouts()) {
+		if old.Uncertain || d.Full() {
+			continue
+		}
+		r := *old
+		r.Uncertain = true
+		if d.WatchedRollouts.Contains(old) {
+			d.PutWatchedRollout(&r)
+		} else {
+			d.PutRollout(&r)
+		}
 	}
 }
 

@@ -9,7 +9,6 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/coordsvc/coordsvc/internal/failures"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
@@ -26,7 +25,7 @@ func TestFollowRollout_BeginsAndEnds(t *testing.T) {
 	t.Parallel()
 	const running, complete, abandoned = "[v1] to v2: ", "[v1] to v2: complete", "[v1] to v2: abandoned"
 	surge := func(c *crew) { c.joinAs("v2", "b", "s") }
-	work := func(c *crew) { c.settle(); c.wait(gatherFor); c.settle(); c.wait(failures.MinHealthyRun) }
+	work := func(c *crew) { c.settle(); c.wait(gatherFor); c.settle(); c.wait(time.Minute) }
 	for name, tc := range map[string]struct {
 		play func(*crew)
 		want []string
@@ -36,7 +35,7 @@ func TestFollowRollout_BeginsAndEnds(t *testing.T) {
 		"a canary":          {func(c *crew) { surge(c); c.wait(time.Hour) }, []string{running}},
 		"a surge":           {func(c *crew) { surge(c); c.finish("a"); work(c) }, []string{complete}},
 		"its run is too young": {
-			func(c *crew) { surge(c); c.finish("a"); c.settle(); c.wait(failures.MinHealthyRun - 1) },
+			func(c *crew) { surge(c); c.finish("a"); c.settle(); c.wait(time.Minute - 1) },
 			[]string{running},
 		},
 		"stop, then start":  {func(c *crew) { c.finish("a"); surge(c); work(c) }, []string{complete}},
@@ -108,7 +107,7 @@ func TestEndRollout_KeepsTheNewestWithTheirFigures(t *testing.T) {
 		c.finish(last)
 		c.wait(3 * time.Second)
 		c.settle()
-		c.wait(failures.MinHealthyRun)
+		c.wait(time.Minute)
 		last = next
 	}
 	all := slices.Collect(c.draft.Rollouts.Of(model.DefaultGroup))
@@ -116,7 +115,7 @@ func TestEndRollout_KeepsTheNewestWithTheirFigures(t *testing.T) {
 	assert.Equal(t, "v25", all[0].Version)
 	assert.Equal(t, 1, all[0].Moves)
 	assert.Equal(t, 3*time.Second, all[0].LongestGap)
-	assert.Equal(t, 13*time.Second, all[0].EndedAt.Sub(all[0].BeganAt))
+	assert.Equal(t, 3*time.Second, all[0].EndedAt.Sub(all[0].BeganAt), "the time that it had to last does not count")
 }
 
 func TestEndRollout_RemembersThatItWasFailingAndDropsTheMarks(t *testing.T) {

@@ -15,6 +15,8 @@ type Job struct {
 	Subscription string `json:"subscription"`
 	// Within is how soon a run must follow a success, and how long a run may take.
 	Within time.Duration `json:"within_ns"`
+	// InHeartbeats is true if the runs say that from their start, and not only at their end.
+	InHeartbeats bool `json:"in_heartbeats,omitempty"`
 	// Runner is the instance id of the newest run, which may still be going.
 	Runner string `json:"runner"`
 	// StartedAt is when the first run after Last began, or zero if none has.

@@ -41,6 +41,8 @@ type Rollout struct {
 	HasStepped bool `json:"has_stepped,omitempty"`
 	// MovedAt is when a run last began on the new version, or ended on an old one.
 	MovedAt time.Time `json:"moved_at,omitzero"`
+	// Uncertain is true if heartbeats could not arrive for a part of the rollout, so that its times may be wrong.
+	Uncertain bool `json:"uncertain,omitempty"`
 	// Moves counts the grants of subscriptions that had an owner before.
 	Moves int `json:"moves,omitempty"`
 	// LongestGap is the longest time for which a subscription did not run, until a start in this rollout.
@@ -54,10 +56,12 @@ type Rollout struct {
 	ReplacedAt time.Time `json:"replaced_at,omitzero"`
 	// FirstDrainAt is the first drain whose work the new version took over, if that began before BeganAt.
 	FirstDrainAt time.Time `json:"first_drain_at,omitzero"`
-	// Uncertain is true if heartbeats could not arrive for a part of the rollout, so that its times may be wrong.
-	Uncertain bool `json:"uncertain,omitempty"`
 	// Left says why the rollout ended without completing.
 	Left string `json:"left,omitempty"`
+	// RolledBack is true if it has ended because other versions took its work.
+	RolledBack bool `json:"rolled_back,omitempty"`
+	// ReturnedAt is when its version last came back after that, and crashed again.
+	ReturnedAt time.Time `json:"returned_at,omitzero"`
 	// ReplacedBy is the version whose watched rollout has ended this one, or "".
 	ReplacedBy string `json:"replaced_by,omitempty"`
 }
@@ -154,6 +158,16 @@ func (t *Rollouts) Of(group string) iter.Seq[*Rollout] {
 func (t *Rollouts) Newest(group string) *Rollout {
 	for r := range t.Of(group) {
 		return r
+	}
+	return nil
+}
+
+// Before returns the rollout that came before r in its group, or nil.
+func (t *Rollouts) Before(r *Rollout) *Rollout {
+	for other := range t.Of(r.Group) {
+		if other.Number < r.Number {
+			return other
+		}
 	}
 	return nil
 }

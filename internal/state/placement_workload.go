@@ -1,6 +1,7 @@
 package state
 
 import (
+	"cmp"
 	"reflect"
 	"time"
 
@@ -17,6 +18,11 @@ const extensionPrefix = "secret/"
 type Workload struct {
 	model.Workload
 	UpdatedAt time.Time `json:"updated_at"`
+}
+
+// afterLoad gives a record of store format 7 or older the default of stable_for.
+func (w *Workload) afterLoad() {
+	w.StableFor = cmp.Or(w.StableFor, model.DefaultWorkload(w.Group).StableFor)
 }
 
 // Workloads is the table of declared workloads, keyed by group.

@@ -117,6 +117,21 @@ func (s *State) CurrentRollout(group string) *Rollout {
 	return cmp.Or(s.Rollouts.Current(group), s.WatchedRollouts.Current(group))
 }
 
+// NewestRollout returns a group's current rollout of placed or watched workers, or else the one that began last.
+func (s *State) NewestRollout(group string) *Rollout {
+	placed, watched := s.Rollouts.Newest(group), s.WatchedRollouts.Newest(group)
+	if placed != nil && watched != nil && watched.Number > placed.Number {
+		placed = nil
+	}
+	return cmp.Or(s.CurrentRollout(group), placed, watched)
+}
+
+// EmitVerdict emits rollout.judged. detail may be "".
+func (d *Draft) EmitVerdict(r *Rollout, verdict model.Verdict, detail string) {
+	d.Emit(model.EventRolloutJudged,
+		model.EventData{Group: r.Group, Version: r.Version, Verdict: verdict, Detail: model.TruncateDetail(detail)})
+}
+
 // logEdits buffers the changes to rollout logs, so that many simultaneous crashes cause only one write in each ledger
 // entry.
 type logEdits struct {

@@ -80,8 +80,36 @@ func (s *State) NewVersionShare(r *Rollout) float64 {
 		onNew = count(r.Group, openRuns, r.Version)
 	}
 	faulty, faultyOnNew := s.faultyRuns(r)
-	sound := max(float64(count(r.Group, openRuns))-faulty, 1)
-	return min(max(float64(onNew)-faultyOnNew, 0)/sound, 1)
+	surplus, surplusOnNew := s.surplusRuns(r)
+	sound := max(float64(count(r.Group, openRuns))-faulty-surplus, 1)
+	return min(max(float64(onNew)-faultyOnNew-surplusOnNew, 0)/sound, 1)
+}
+
+// surplusRuns counts the runs beyond one for each subscription that is not shared, as when a crashed worker is replaced
+// before its timeout. The run that counts is divided among the versions. With many, it extrapolates from a sample.
+func (s *State) surplusRuns(r *Rollout) (all, onNew float64) {
+	const sampled = 500
+	read := 0
+	for _, c := range s.Conflicts.All(r.Group) {
+		if read == sampled {
+			runs := s.Peers.Counter(s.Peers.conditionCounts, r.Group, openRuns)
+			scale := float64(max(runs-s.Tally(r.Group).Working(), 0)) / max(all, 1)
+			return all * scale, onNew * scale
+		}
+		rivals := s.Peers.Serving(r.Group, c.Subscription).First(sampled)
+		if s.Row(r.Group, c.Subscription) != RowRunning {
+			continue
+		}
+		read++
+		for _, p := range rivals {
+			surplus := 1 - 1/float64(len(rivals))
+			all += surplus
+			if r.OnNewVersion(p) {
+				onNew += surplus
+			}
+		}
+	}
+	return all, onNew
 }
 
 // faultyRuns counts the runs of subscriptions that are stalled or in a crash loop. If there are many, it extrapolates

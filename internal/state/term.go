@@ -60,6 +60,9 @@ func (t *TermLog) LastSkipped() uint64 {
 	return gaps[len(gaps)-1].LastSkipped
 }
 
+// HasEarlier reports whether the store has had a leader before the current one.
+func (t *TermLog) HasEarlier() bool { return len(t.gaps()) > 1 }
+
 // BeganAt returns when the current leader took over, or zero.
 func (t *TermLog) BeganAt() time.Time { return t.record().BeganAt }
 

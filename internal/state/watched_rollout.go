@@ -69,6 +69,21 @@ func (t *Peers) OldestWatched(group, version string, withWork bool, since time.T
 	return oldest
 }
 
+// NewestWatched is like OldestWatched, but returns the one worker that has begun last, or nil.
+func (t *Peers) NewestWatched(group, version string, withWork bool) *Peer {
+	key, found := t.Span(t.byVersion, group, version, flags(withWork)).Last("\xff")
+	if !found {
+		return nil
+	}
+	_, p := t.ReadSortKey(key)
+	return p
+}
+
+// MayRest reports whether a group is without workers at times on purpose, because it has jobs or scales to zero.
+func (s *State) MayRest(group string) bool {
+	return s.Jobs.CountIn(group) > 0 || s.Workloads.Of(group).ScalesToZero()
+}
+
 // CountRunsOn counts the subscriptions that the healthy watched workers of a version run.
 func (t *Peers) CountRunsOn(group, version string) int {
 	return t.Counter(t.conditionCounts, group, openRuns, version)
@@ -130,7 +145,7 @@ func (d *Draft) SwapWatchedVersions(group string, versions []string) (before []s
 		before = old.Versions
 	}
 	switch {
-	case d.Peers.countWatchedPeers(group) == 0:
+	case d.Peers.countWatchedPeers(group) == 0 && !d.MayRest(group):
 		put(d, &d.WatchedVersions, group, nil)
 	case len(versions) == 0, slices.Equal(versions, before):
 	default:

@@ -66,6 +66,10 @@ func (p *screen) phrase(place string, d *model.EventData, brief bool) node {
 	case "{successor}":
 		ids := successorsIn(d)
 		return cmp.Or(firstFew(ids, len(ids), listed, workerLink), textf("a successor"))
+	case "{version}":
+		return cmp.Or(name(d.Version), textf("the new workers"))
+	case "{verdict}":
+		return nodeOf(string(cmp.Or(d.Verdict, "judged")))
 	case "{end}":
 		return nodeOf(cmp.Or(d.End, model.RunFailed))
 	case "{stale}":

@@ -289,9 +289,9 @@ func TestJobs_ShowTheLastRunAndTheNext(t *testing.T) {
 				Subscriptions: []string{job}, HasSubscriptions: true, NextRunWithin: time.Hour,
 			}))
 		}
-		time.Sleep(45 * time.Second)
-		f.shows("/groups/default", "backup Idle for 45 s 45 s ago 45 s ago 01:00:00", "export Failing for 45 s 45 s ago never",
-			"1 job In trouble", "1 worker Missing")
+		time.Sleep(2 * time.Minute)
+		f.shows("/groups/default", "backup Idle for 2 min 2 min ago 2 min ago 01:00:00",
+			"export Failing for 2 min 2 min ago never", "1 job In trouble", "1 worker Missing")
 	})
 }
 

@@ -142,6 +142,8 @@ func TestFleet_AnOrderlyRolloutOfTwelvePodsIsNeverRed(t *testing.T) {
 			f.start("orders", fmt.Sprint("new", i), "1.9", sub)
 		}
 		f.live(12 * time.Second)
+		f.shows("/groups/orders", "12 of 12 workers on this version; waiting for the version to last 50 s more")
+		f.live(50 * time.Second)
 		f.shows("/", "orders is fine.", "12 Workers", "12 terminated workers")
 		f.shows("/groups/orders", "2.0 → 1.9 is complete", "12 running")
 		f.shows(f.link("/groups/orders", "Rollouts"), "Rollouts 1", "2.0 → 1.9 Complete")
@@ -200,10 +202,10 @@ func TestGroupPage_FollowsABadVersionUntilItIsRolledBack(t *testing.T) {
 		f.leave("bad", 0)
 		f.start("default", "a", "1", "a-1", "a-2")
 		f.live(20 * time.Second)
-		f.shows(page, "1 → 2 failed, and has been rolled back")
+		f.shows(page, "1 → 2 failed 2 no longer runs, and 1 has its work")
 		f.live(2 * time.Minute)
 		f.shows(page, "default Fine")
-		f.shows(f.link(page, "Rollouts"), "1 → 2 it was undone Failed")
+		f.shows(f.link(page, "Rollouts"), "1 → 2 2 no longer runs, and 1 has its work Rolled back")
 		f.shows(f.link(page, "details"), "Crashes of the new version 6 Worker Last heard Had run for bad5")
 	})
 }

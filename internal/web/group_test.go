@@ -201,7 +201,7 @@ func TestJudgeRollout_WorkThatWentDownInTheRolloutKeepsItFromCompleting(t *testi
 		c.declare(t, "never")
 		c.work(time.Minute)
 		c.join("old", "p-{1..2}")
-		c.work(time.Minute)
+		c.work(2 * time.Minute)
 		assert.Equal(t, model.VerdictComplete, verdict(), "one was down before")
 		c.join("small", "p-{1..2}").Capacity = 1
 		c.work(5 * time.Second)

@@ -16,8 +16,6 @@ import (
 // rolloutBadge returns a rollout's verdict as a badge.
 func rolloutBadge(r *query.RolloutRecord) views.Status {
 	switch r.Outlook {
-	case model.OutlookRolledBack:
-		return status(toneAttention, "Rolled back")
 	case model.OutlookFailing:
 		return status(toneAlarm, "Failing")
 	case model.OutlookPaused:
@@ -38,7 +36,7 @@ func rolloutBadge(r *query.RolloutRecord) views.Status {
 	case state.RolloutComplete:
 		return status(toneGood, "Complete")
 	case state.RolloutFailing:
-		return status(toneAttention, "Failed")
+		return status(toneAttention, pick(r.RolledBack, "Rolled back", "Failed"))
 	case state.RolloutAbandoned:
 		return status(toneNeutral, "Abandoned")
 	}
@@ -96,7 +94,7 @@ func (p *screen) rolloutSentence(r *query.RolloutRecord, now *query.Progress) no
 		when(r.Outlook == model.OutlookOnHold, textf("last change {}", p.ago(now.MovedAt))),
 		pick(r.LongestGap > 0, textf("longest gap {}", rolloutDuration(r, r.LongestGap)), when(!r.Uncertain, "no gap")),
 		when(r.LongestOverlap > 0, textf("longest overlap {}", rolloutDuration(r, r.LongestOverlap))),
-		when(r.Uncertain, "times are uncertain, because the store or the bus was down"),
+		when(r.Uncertain, "times are uncertain, because coordsvc, its store or the bus was down"),
 		when(r.Log.CrashCount > 0 || !r.Outlook.HasBadRuns(),
 			crashesOf(r, pick(r.End == "", "no new worker has crashed", "no crash during the rollout"))),
 		when(r.End == "", span("late", overdue)),

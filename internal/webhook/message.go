@@ -128,8 +128,11 @@ func (a *alarmState) lines(names string) []string {
 		working = fmt.Sprintf("Running: %s of %s.",
 			spelling.WithCommas(a.health.Running()), spelling.WithCommas(a.health.Total))
 	}
-	if n := a.health.Working - a.health.Running(); n > 0 {
+	if n := a.health.Tally[state.RowHandingOver]; n > 0 {
 		working += " Handing over: " + spelling.WithCommas(n) + "."
+	}
+	if n := a.health.Tally[state.RowIdle]; n > 0 {
+		working += " Idle: " + spelling.WithCommas(n) + "."
 	}
 	return []string{
 		fmt.Sprintf("%s%s is %s: %s.", reminder, clipName(a.group), a.health.Level,
@@ -172,6 +175,9 @@ func describeEvent(e *model.Event) (sentence, cause string) {
 		return subject(d, string(d.End)+" on "+peer+".", ""), clip(d.Detail, maxMessageDetail)
 	case model.EventOrphanDetected, model.EventOrphanEscalated:
 		return describeOrphans(d), fmt.Sprintf("%s is %s.", peer, d.Cause)
+	case model.EventRolloutJudged:
+		version := clipName(cmp.Or(d.Version, "the new workers"))
+		return fmt.Sprintf("The rollout of %s %s is %s.", version, inGroup(d), d.Verdict), clip(d.Detail, maxMessageDetail)
 	case model.EventWebhookTest:
 		return "This is a test from coordsvc.", ""
 	}

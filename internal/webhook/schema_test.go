@@ -150,6 +150,7 @@ func exampleEvents() []model.Event {
 		model.EventRolloutFailing: {
 			Group: "orders", Epoch: 3, Subscriptions: []string{"orders.eu"}, Version: "v2",
 		},
+		model.EventRolloutJudged:       {Group: "orders", Epoch: 3, Version: "v2", Verdict: model.VerdictComplete},
 		model.EventRolloutFailingEnded: {Group: "orders", Epoch: 3, Version: "v2", Reason: "ended"},
 
 		model.EventSubscriptionRewound: {Group: "orders", Epoch: 3, Subscriptions: []string{"orders.eu"}},

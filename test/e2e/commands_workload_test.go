@@ -24,6 +24,7 @@ func TestWorkloadWaitEndsWithTheRolloutsVerdict(t *testing.T) {
 	wait := func(version, limit string) operated {
 		return operate(t, s.url, "workload", "wait", "default", "--version", version, "--wait-timeout", limit)
 	}
+	s.prints("workload", "set", "default", "stable_for=3s")
 	first := agent("first", "v1", "echo shard {index}; "+forEver)
 	first.awaitLine("shard 3")
 	assert.Contains(t, wait("v1", "1m").out, "v1 is complete")

@@ -105,7 +105,7 @@ func TestTheManualsReceiverRunsNoWorkTwice(t *testing.T) {
 		done := operate(t, servers, args...)
 		require.Zero(t, done.code, "%+v", done)
 	}
-	run("workload", "set", "default", "alert_after=10s")
+	run("workload", "set", "default", "alert_after=10s", "stable_for=5s")
 	a := automate(t, c, servers)
 
 	require.NoError(t, a.worker("v1", "daily,weekly").Process.Kill())

@@ -29,7 +29,7 @@ var teamMistakes = []mistake{
 	},
 	{
 		"an idle old worker holds up a rollout", "rules/peers/verdict.go",
-		"since, 1) != nil", "since, 1) != nil || other != version",
+		"time.Time{}) {\n\t\treturn false", "time.Time{}) || len(versionsOf(j.s, j.Group)) > 1 {\n\t\treturn false",
 	},
 	{
 		"dismiss_after ends the alarm of a group without work", "rules/peers/dismiss_after.go",

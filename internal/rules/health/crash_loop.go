@@ -1,6 +1,7 @@
 package health
 
 import (
+	"strings"
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
@@ -35,11 +36,11 @@ func (t *Problem) describeCrashLoops(s *state.State, now time.Time, group string
 	version := loop.Last.Version
 	r := s.WatchedRollouts.Newest(group)
 	switch {
-	case r != nil && r.Version == version && r.End == "":
+	case r != nil && r.Version == version && (r.End == "" || r.RolledBack):
 		j := peers.JudgeRollout(s, r, now)
 		t.Cause = j.String() + "; " + describeDeployAge(r, now)
-		if j.Outlook == model.OutlookRolledBack {
-			t.Advice = "The alarm ends when the old workers have run for a minute."
+		if j.Outlook != model.OutlookFailing { // the team has already rolled it back, or deployed it again
+			t.Advice = ""
 		}
 		t.Rollout = r.Number
 	case r != nil && r.Version == version:
@@ -50,7 +51,7 @@ func (t *Problem) describeCrashLoops(s *state.State, now time.Time, group string
 	}
 	if loops.Len > 0 && loops.Len < t.Count {
 		t.Cause = departures + "; " + t.Cause
-		t.Advice += " Start a worker for the subscriptions that have none."
+		t.Advice = strings.TrimSpace(t.Advice + " Start a worker for the subscriptions that have none.")
 	}
 }
 

@@ -181,6 +181,9 @@ func (t *Problem) describeMissingWorkers(s *state.State, now time.Time, group st
 	if !slices.ContainsFunc(all, func(d departure) bool { return !d.hasFinished() }) {
 		t.Advice = adviceAfterFinish(s.Workloads.Of(group).AlertAfter, now.Sub(all[0].at))
 	}
+	if !slices.ContainsFunc(all, func(d departure) bool { return !d.Dropped || d.Peer.Gone() }) {
+		t.Advice = "Find out why a running worker has given up this work; it may have lost its broker."
+	}
 	switch {
 	case t.Event == model.EventSubscriptionUnserved:
 		t.Advice += " If the work is no longer needed, remove it from the workload."

@@ -57,7 +57,10 @@ func (t *Problem) describeJobs(s *state.State, now time.Time, group string) {
 		state.JobMissed:  "Check the job's scheduler.",
 		state.JobOverran: "Stop that run if it hangs, or else raise its next_run_within.",
 	}[job.Trouble] + " The alarm ends when a run succeeds."
-	if job.StartedAt.IsZero() { // only then is there an orphan
+	switch {
+	case s.Declared(group, job.Subscription):
+		t.Advice += " If the job is no longer needed, remove it from the workload, and dismiss its orphan."
+	case job.StartedAt.IsZero(): // only then is there an orphan
 		t.Advice += " If the job is no longer needed, run " +
 			shellCommand("orphans dismiss --group", group, job.Subscription) + "."
 	}

@@ -22,6 +22,8 @@ import (
 //	idle         missed       the time passes without a run, which opens an orphan    after alert_after, between runs
 //	running      overran      the run has been going for that time                    at once
 //	any          (no record)  its orphan is dismissed or removed, or it is placed
+//	idle         (no record)  an operator removes it
+//	running      (no record)  a worker outlasts that time without sending the field, although earlier runs did
 //	any          (no record)  a worker that has never sent the field ends in order
 
 // UpdateJobs evaluates the jobs whose runs have changed, or whose time has come.
@@ -64,11 +66,17 @@ func (r Rules) updateJob(d *state.Draft, group, sub string, run *state.Peer) {
 	case !d.Peers.Dropped(group, sub):
 		r.reviewStoppedJob(d, &job)
 	}
+	if job.Trouble == state.JobOverran && job.InHeartbeats && !d.Peers.LookUp(group, job.Runner).IsJobRun() &&
+		d.Peers.HasWatchedRunner(group, sub) { // it has become a lasting worker
+		storeJob(d, job.Name(), nil)
+		return
+	}
 	storeJob(d, job.Name(), &job)
 }
 
 // applyJobReport records what a run's heartbeats or its last notification have said. A repeat changes nothing.
 func applyJobReport(job *state.Job, run *state.Peer) {
+	job.InHeartbeats = run.NextRunWithin > 0
 	switch end := run.JobEnd(); {
 	case end == nil && !run.Gone():
 		job.Within = run.NextRunWithin

@@ -39,7 +39,7 @@ func trackProcessEnd(d *state.Draft, old, p *state.Peer) {
 	updateRuns(d, old, p, &end)
 	if end.How != 0 && end.How != exitKindOf(old) { // a drain causes many writes, but its end must be counted only once
 		queueExitForStreaks(d, old, p, new(end))
-		recordExitInRollout(d, old, &end)
+		recordExitInRollout(d, old, p, &end)
 	}
 }
 

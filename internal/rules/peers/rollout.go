@@ -21,10 +21,12 @@ import (
 //	an idle old version gets work back after a complete rollout               begins
 //	a replaced canary is still there after the rollout that replaced it       begins
 //	its verdict is complete                                                   ends
-//	its version has been gone for a minute, and others do all the work        is abandoned, or ends as failing**
+//	it is failing, and other versions have taken its work                     ends as failing
+//	its version has been gone for a minute, and others do all the work        is abandoned
 //	its version has been gone for ten minutes                                 is abandoned, or ends as failing**
-//	one of its processes crashes within a minute after it was complete        goes on
-//	its version is back after it had crashed, or had been gone                goes on
+//	its version is in a crash loop within an hour after it was complete       goes on
+//	its version is back after the whole group had been gone                   goes on
+//	its version is back within 15 minutes after crashes, and crashes again    goes on, and absorbs the new rollout
 //
 //	*  except a version that the current one replaces: that is an undo, or an autoscaler
 //	** not during a crash loop of its version
@@ -36,6 +38,8 @@ const (
 	// longestRecreate is the longest gap between the old version's drain and the new version's start that counts as one
 	// rollout. Otherwise a group that was scaled to zero overnight would have a rollout of many hours.
 	longestRecreate = time.Hour
+	// probation is how long after a complete rollout the crashes of its version count in its record.
+	probation = time.Hour
 	// judgeEvery is how often the current rollouts are judged, because an unchanged heartbeat can complete one.
 	judgeEvery = time.Second
 	// maxVersions limits the versions that are tracked for a group, in case the version label differs for each worker.
@@ -81,6 +85,9 @@ func (r Rules) updateRollout(d *state.Draft, group string) {
 	for i := range changes {
 		countRunChange(&next, &changes[i])
 	}
+	if newest := d.Peers.NewestWatched(group, next.Version, false); newest != nil && d.Tally(group).Total() == 0 {
+		next.MovedAt = model.Later(next.MovedAt, newest.WorksSince().UTC()) // without work, only the workers move
+	}
 	next.Uncertain = next.Uncertain || r.missesHeartbeats(d, group)
 	applyVerdict(d, &next, changes)
 	if !reflect.DeepEqual(old, &next) {
@@ -98,8 +105,10 @@ func beginRollout(d *state.Draft, group string, before, versions []string, chang
 		return
 	}
 	last := d.WatchedRollouts.Newest(group)
-	if isVersionBack(d, last, before, versions, changes) {
+	if isVersionBack(last, before, changes) {
 		reopenRollout(d, last, d.Now.UTC())
+	} else if failsProbation(d, last) {
+		reopenRollout(d, last, last.MovedAt)
 	}
 	added := addedVersions(d, group, before, versions, changes)
 	from := state.Without(versions, added)
@@ -178,18 +187,52 @@ func startsRuns(changes []state.RunChange, version string) bool {
 		func(c state.RunChange) bool { return c.Version == version && c.Started > 0 && !c.Returned })
 }
 
-// isVersionBack reports whether the version of an abandoned or failed rollout is working again. last may be nil.
-func isVersionBack(d *state.Draft, last *state.Rollout, before, versions []string, changes []state.RunChange) bool {
-	if last == nil || last.End == "" || last.End == state.RolloutComplete || !slices.Contains(versions, last.Version) {
+// isVersionBack reports whether the version of an abandoned or failed rollout is working again, although no other has
+// replaced it. Either the whole group was down, or release 219b78f abandoned a canary after ten minutes. last may be
+// nil.
+func isVersionBack(last *state.Rollout, before []string, changes []state.RunChange) bool {
+	return last != nil && last.End != "" && last.End != state.RolloutComplete && slices.Contains(before, last.Version) &&
+		startsRuns(changes, last.Version) && (!last.LostAt.IsZero() || len(before) > 1)
+}
+
+func isOnProbation(r *state.Rollout, now time.Time) bool {
+	return r != nil && r.End == state.RolloutComplete && now.Sub(r.EndedAt) < probation
+}
+
+// failsProbation reports whether the version of a complete rollout has got into a crash loop soon afterwards.
+func failsProbation(d *state.Draft, last *state.Rollout) bool {
+	if !isOnProbation(last, d.Now) {
 		return false
 	}
-	if slices.Contains(before, last.Version) {
-		// Either the whole group was down, or release 219b78f abandoned a canary after ten minutes.
-		return startsRuns(changes, last.Version) && (!last.LostAt.IsZero() || len(before) > 1)
+	streak := d.Crashes.WorstOnVersion(last.Group, last.Version)
+	return streak.IsLoop() && streak.Last.EndedAt.After(last.EndedAt) && d.Peers.Workers(last.Group) == 0
+}
+
+// earlierAttempt returns the rollout before r, if that had the same version, and has ended with crashes shortly before.
+func earlierAttempt(s *state.State, r *state.Rollout) *state.Rollout {
+	before := s.WatchedRollouts.Before(r)
+	if before == nil || before.Version != r.Version || before.End == state.RolloutComplete ||
+		s.LogOf(before).CrashCount == 0 {
+		return nil
 	}
-	// The scheduler's delay before restarting a crashed worker was mistaken for a rollback.
-	return d.Crashes.WorstOnVersion(last.Group, last.Version) != nil ||
-		d.Now.Sub(last.EndedAt) < longestPause && d.NewestLog(last).CrashCount > 0
+	// A rollout that was given up ends when its last worker was lost, but its streak waits for longer.
+	streak := s.Crashes.WorstOnVersion(r.Group, r.Version)
+	if r.BeganAt.Sub(before.EndedAt) < longestPause || streak != nil && streak.Since.Before(r.BeganAt) {
+		return before
+	}
+	return nil
+}
+
+// resumeAttempt replaces a rollout with the earlier attempt of its version, which was not repaired after all.
+func resumeAttempt(d *state.Draft, current, earlier *state.Rollout) *state.Rollout {
+	d.ForgetRollout(&d.WatchedRollouts, current)
+	again := *earlier
+	again.ReturnedAt = current.BeganAt
+	again.Moves += current.Moves
+	if !again.FailingSince.IsZero() {
+		d.EmitVerdict(&again, model.VerdictFailing, "it has crashed again")
+	}
+	return reopenRollout(d, &again, current.MovedAt)
 }
 
 func reopenRollout(d *state.Draft, ended *state.Rollout, movedAt time.Time) *state.Rollout {
@@ -198,23 +241,25 @@ func reopenRollout(d *state.Draft, ended *state.Rollout, movedAt time.Time) *sta
 	again.EndedAt = time.Time{}
 	again.Left = ""
 	again.ReplacedBy = ""
+	again.RolledBack = false
 	again.MovedAt = movedAt
 	d.PutWatchedRollout(&again)
 	return &again
 }
 
-// recordExitInRollout adds a crash to the log of the group's rollout, or withdraws it if the process has come back.
-func recordExitInRollout(d *state.Draft, old *state.Peer, end *state.ProcessEnd) {
-	r := cmp.Or(d.CurrentRollout(old.Group), d.WatchedRollouts.Newest(old.Group))
+// recordExitInRollout adds a crash to the log of the group's rollout, or withdraws it if the process has come back. p is
+// the record that follows old.
+func recordExitInRollout(d *state.Draft, old, p *state.Peer, end *state.ProcessEnd) {
+	r := d.NewestRollout(old.Group)
 	if old.Transient || old.IsReplacement() || !r.OnNewVersion(old) {
 		return
 	}
-	if r.End == state.RolloutComplete && end.IsShortLived() && end.EndedAt.Sub(r.EndedAt) <= state.SteadyAfter {
-		r = reopenRollout(d, r, r.MovedAt)
-	}
 	switch {
-	case r.End != "":
+	case r.End != "" && (!isOnProbation(r, d.Now) || p.Version() != old.Version()): // the next deploy may kill
 	case end.How == state.Crashed:
+		if earlier := earlierAttempt(&d.State, r); earlier != nil && r.End == "" && d.WatchedRollouts.Contains(r) {
+			r = resumeAttempt(d, r, earlier)
+		}
 		d.RecordCrash(r, &end.Crash)
 	case end.How == state.CameBack && old.Since.After(r.BeganAt):
 		d.WithdrawCrash(r, end.Process)
@@ -252,9 +297,10 @@ func applyVerdict(d *state.Draft, r *state.Rollout, changes []state.RunChange) {
 	j.heard = d.LastHeard
 	j.runsAgain = !r.LostAt.IsZero() && startsRuns(changes, r.Version)
 	switch {
-	case j.streak.IsLoop():
-		r.FailingSince = cmp.Or(r.FailingSince, d.Now.UTC())
-	case !r.FailingSince.IsZero() && anyIsStable(d, oldestWorkers(&d.State, r.Group, r.Version), r.Version):
+	case j.streak.IsLoop() && r.FailingSince.IsZero():
+		r.FailingSince = d.Now.UTC()
+		d.EmitVerdict(r, model.VerdictFailing, j.streak.Sentence())
+	case !r.FailingSince.IsZero() && j.hasRecovered():
 		r.FailingSince = time.Time{}
 	}
 	if j.hasWorkers() {
@@ -262,19 +308,15 @@ func applyVerdict(d *state.Draft, r *state.Rollout, changes []state.RunChange) {
 	} else {
 		r.LostAt = cmp.Or(r.LostAt, d.Now.UTC())
 	}
-	if j.verdict().Verdict == model.VerdictComplete {
-		r.FailingSince = time.Time{}
-		endRollout(d, r, state.RolloutComplete, r.MovedAt)
-		return
-	}
 	// After a failover, the workers first need time to reach the new leader.
-	if j.hasWorkers() || j.streak.IsLoop() || d.Now.Before(d.QuietUntil) {
-		return
-	}
+	mayReturn := j.hasWorkers() || j.streak.IsLoop() || d.Now.Before(d.QuietUntil)
 	switch gone := d.Now.Sub(r.LostAt); {
-	case gone >= state.SteadyAfter && j.isRolledBack():
-		abandonRollout(d, r, "it was undone")
-	case gone >= givenUpAfter:
+	case j.isComplete():
+		endRollout(d, r, state.RolloutComplete, r.MovedAt)
+	case (!r.FailingSince.IsZero() || !mayReturn && gone >= state.SteadyAfter) && j.isRolledBack():
+		r.RolledBack = true
+		abandonRollout(d, r, j.describeRollback())
+	case !mayReturn && gone >= givenUpAfter:
 		abandonRollout(d, r, abandonReason(d, r))
 	}
 }
@@ -298,6 +340,9 @@ func abandonRollout(d *state.Draft, r *state.Rollout, reason string) {
 func endRollout(d *state.Draft, r *state.Rollout, end state.RolloutEnd, at time.Time) {
 	r.End = end
 	r.EndedAt = at
+	if end != state.RolloutFailing { // that verdict was emitted when the failure began
+		d.EmitVerdict(r, model.Verdict(end), r.Left)
+	}
 	handovers := findHandovers(&d.State, r.Group, d.EndedWatchedRuns(), r.BeganAt, d.Now)
 	r.LongestGap = state.LongestGap(handovers.Gaps)
 	r.LongestOverlap = handovers.LongestOverlap

@@ -91,7 +91,10 @@ func findHandovers(s *state.State, group string, unstored []state.RunSet, since,
 		if row := s.Row(group, sub); row == state.RowWithoutWorker || row == state.RowUnserved {
 			gap = max(gap, now.Sub(stopped))
 		}
-		h.Gaps, _ = state.WithGap(h.Gaps, state.WorkGap{Subscription: sub, Length: gap})
+		w := s.Workloads.Of(group)
+		if rests := s.Jobs.Of(group, sub) != nil || w.ScalesToZero() && w.DismissAfter > 0 && gap > w.DismissAfter; !rests {
+			h.Gaps, _ = state.WithGap(h.Gaps, state.WorkGap{Subscription: sub, Length: gap})
+		}
 		h.LongestOverlap = max(h.LongestOverlap, longestOverlapOf(recent.spans, since))
 	}
 	return h

@@ -4,17 +4,44 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/coordsvc/coordsvc/internal/failures"
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/model/spelling"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
 // WhyNotComplete says what a version's rollout in a watched group is still waiting for, or returns "". The caller
-// checks for workers of other versions. Each worker must have sent heartbeats for a while, because one that crashes at
-// its start counts as healthy until its timeout. heard returns when a worker's newest heartbeat arrived.
-func WhyNotComplete(s *state.State, group, version string, heard func(*state.Peer) time.Time) string {
-	if s.Tally(group).Total() == 0 { // a sidecar may have started before the first worker
+// checks that no other version has work. Each worker must have sent heartbeats for stable_for, because one that has
+// crashed counts as healthy until its timeout. heard returns when a worker's newest heartbeat arrived.
+func WhyNotComplete(s *state.State, group, version string, now time.Time, heard func(*state.Peer) time.Time) string {
+	if obstacle := findObstacle(s, group, version, now); obstacle != "" {
+		return obstacle
+	}
+	stableFor := s.Workloads.Of(group).StableFor
+	withWork := s.Tally(group).Total() > 0
+	for _, p := range s.Peers.All(group) {
+		switch {
+		case p.Transient: // ignore jobs, because overlapping ones would keep the rollout from ever completing
+		case p.Leaving() && p.MayHaveRuns():
+			return "the end of " + p.ID
+		case len(p.Drops) > 0: // it becomes an orphan after a timeout
+			return "a worker that reports " + p.Drops[0].Subscription
+		case p.Gone(), len(p.Serves) == 0 && (withWork || p.Version() != version):
+		case heard(p).Sub(model.Later(p.WorksSince(), p.Since)) < stableFor:
+			return "more heartbeats of " + p.ID
+		}
+	}
+	return ""
+}
+
+// findObstacle is the part of WhyNotComplete whose cost does not grow with the group.
+func findObstacle(s *state.State, group, version string, now time.Time) string {
+	withWork := s.Tally(group).Total() > 0
+	switch {
+	case withWork:
+	case !replacesWorkersWithoutWork(s, group, version): // a sidecar may have started before the first worker
 		return "a worker that reports a subscription"
+	case s.Peers.CountWatched(group) > s.Peers.CountWatched(group, version):
+		return "the end of the workers of other versions"
 	}
 	unresolved := func(o state.OrphanRef) bool { return o.State != model.OrphanResolved }
 	for _, o := range s.OldestOrphans(group, unresolved).First(1) {
@@ -37,19 +64,28 @@ func WhyNotComplete(s *state.State, group, version string, heard func(*state.Pee
 		}
 		return fmt.Sprintf("a worker to last for %s, because %s", needed, streak.Sentence())
 	}
-	for _, p := range s.Peers.All(group) {
-		switch {
-		case p.Transient: // ignore jobs, because overlapping ones would keep the rollout from ever completing
-		case p.Leaving() && p.MayHaveRuns():
-			return "the end of " + p.ID
-		case len(p.Drops) > 0: // it becomes an orphan after a timeout
-			return "a worker that reports " + p.Drops[0].Subscription
-		case p.Gone(), len(p.Serves) == 0:
-		case heard(p).Sub(model.Later(p.WorksSince(), p.Since)) < failures.MinHealthyRun:
-			return fmt.Sprintf("%s to send heartbeats for %s without a restart", p.ID, failures.MinHealthyRun)
+	if newest := s.Peers.NewestWatched(group, version, withWork); newest != nil {
+		if left := newest.WorksSince().Add(s.Workloads.Of(group).StableFor).Sub(now); left > 0 {
+			return DescribeLasting(left)
 		}
 	}
 	return ""
+}
+
+// DescribeLasting says for how much longer a version must last. It rounds up, so that the text changes only now and
+// then.
+func DescribeLasting(left time.Duration) string {
+	const step = 5 * time.Second
+	return "the version to last " + spelling.Age((left + step - 1).Truncate(step)) + " more"
+}
+
+// replacesWorkersWithoutWork reports whether a version follows another in a group that has never reported any work.
+func replacesWorkersWithoutWork(s *state.State, group, version string) bool {
+	for range s.WatchedRuns.Newest(group) {
+		return false
+	}
+	r := s.WatchedRollouts.Newest(group)
+	return r != nil && r.Version == version
 }
 
 // originalCause returns the cause that an orphan had when it was created. The current cause changes to "dropped" if the

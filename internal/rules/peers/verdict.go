@@ -18,10 +18,9 @@ import (
 //
 //	when                                                                     verdict      outlook
 //	-----------------------------------------------------------------------  -----------  -----------
-//	it was failing, and old workers have taken its work back                 failing      rolled back
-//	its version is in a crash loop                                           failing      the same
-//	its version has no worker, and no crashed one is expected back           progressing  undone
+//	its version was in a crash loop, and no later worker has lasted          failing      the same
 //	all work has lasted on its version, although idle old workers may stay   complete
+//	its version has no worker, and no crashed one is expected back           progressing  undone
 //	its version has yet to recover from a crash                              progressing  crashing
 //	its group has an alarm                                                   progressing  troubled
 //	nothing has moved or crashed for two minutes                             progressing  on hold
@@ -40,18 +39,27 @@ func JudgeRollout(s *state.State, r *state.Rollout, now time.Time) model.Judgeme
 	return newRolloutJudge(s, r, s.LogOf(r), now).verdict()
 }
 
-// JudgeVersion returns the verdict on a version's current rollout. If there is none, it judges the workers as they are
-// now, so that the same version can be deployed again. heard returns when a worker's newest heartbeat arrived.
+// JudgeVersion returns the verdict on a version's current rollout, or on its last one if the version no longer runs.
+// Otherwise it judges the workers as they are now, so that the same version can be deployed again. heard returns when a
+// worker's newest heartbeat arrived.
 func JudgeVersion(
 	s *state.State, group, version string, now time.Time, heard func(*state.Peer) time.Time,
 ) model.Judgement {
-	if r := s.WatchedRollouts.Current(group); r != nil && r.Version == version {
-		return JudgeRollout(s, r, now)
-	}
 	unrecorded := &state.Rollout{Group: group, NewVersion: failures.NewVersion{Version: version}}
 	j := newRolloutJudge(s, unrecorded, state.RolloutLog{}, now)
 	j.heard = heard
+	if r := s.WatchedRollouts.Newest(group); r != nil && r.Version == version {
+		if r.End == "" || !j.hasWorkers() && (r.End != state.RolloutComplete || IsAtRest(s, group)) {
+			return JudgeRollout(s, r, now)
+		}
+	}
 	return j.verdict()
+}
+
+// IsAtRest reports whether a group has no worker, and should have none now.
+func IsAtRest(s *state.State, group string) bool {
+	active := s.Peers.CountWithStatus(group, model.StatusHealthy) + s.Peers.CountWithStatus(group, model.StatusDraining)
+	return s.MayRest(group) && active == 0 && s.Tally(group).Missing() == 0 && !notify.HasAlarm(s, group)
 }
 
 // rolloutJudge has the facts from which a rollout's verdict is computed. Its Number is 0 if the version has no stored
@@ -63,7 +71,7 @@ type rolloutJudge struct {
 	now time.Time
 	// heard returns when a worker's newest heartbeat arrived. If it is nil, the verdict cannot be "complete".
 	heard func(*state.Peer) time.Time
-	// streak is the most severe crash streak on the new version, or nil.
+	// streak is the most severe crash streak on the new version since the rollout began, or nil.
 	streak *state.CrashStreak
 	// crashedAt is the version's last crash, and failedStartAt the last one of a short-lived process.
 	crashedAt, failedStartAt time.Time
@@ -73,6 +81,9 @@ type rolloutJudge struct {
 
 func newRolloutJudge(s *state.State, r *state.Rollout, log state.RolloutLog, now time.Time) *rolloutJudge {
 	j := &rolloutJudge{Rollout: r, s: s, now: now, streak: s.Crashes.WorstOnVersion(r.Group, r.Version)}
+	if j.streak != nil && j.streak.Last.EndedAt.Before(r.BeganAt) {
+		j.streak = nil
+	}
 	for _, crash := range log.Crashes {
 		j.crashedAt = model.Later(j.crashedAt, crash.EndedAt)
 		if crash.EndedAt.Sub(crash.BeganAt) < state.SteadyAfter {
@@ -90,25 +101,28 @@ func (j *rolloutJudge) verdict() model.Judgement {
 	leaving := j.s.Peers.CountWithStatus(j.Group, model.StatusDraining) + j.s.Peers.Overdue(j.Group)
 	result := model.Judgement{
 		Verdict: model.VerdictProgressing, Subject: SubjectOf(j.Rollout),
-		Active: still < OnHoldAfter || leaving > 0,
+		Active: still < max(OnHoldAfter, j.stableFor()) || leaving > 0,
 	}
 	is := func(outlook model.Outlook, phrase, detail string) {
 		result.Outlook = outlook
 		result.Phrase = phrase
 		result.Detail = detail
 	}
-	switch hasFailed := j.streak.IsLoop() || !j.FailingSince.IsZero(); {
-	case hasFailed && j.isRolledBack():
-		result.Verdict = model.VerdictFailing
-		is(model.OutlookRolledBack, "failed, and has been rolled back", "")
+	switch {
 	case j.streak.IsLoop():
 		result.Verdict = model.VerdictFailing
 		is(model.OutlookFailing, "is failing", j.streak.Sentence())
-	case !j.hasWorkers() && (!j.streak.IsOpen() || j.isRolledBack()):
-		is(model.OutlookUndone, "has no worker", "")
+	case !j.FailingSince.IsZero():
+		result.Verdict = model.VerdictFailing
+		is(model.OutlookFailing, "is failing", "its workers kept crashing, and no later one has lasted")
 	case j.isComplete():
 		result.Verdict = model.VerdictComplete
 		is(model.NoOutlook, "is complete", "")
+	case j.Number == 0 && IsAtRest(j.s, j.Group):
+		result.Untested = true
+		is(model.OutlookUndone, "has not run yet", "the group is at rest")
+	case !j.hasWorkers() && (!j.streak.IsOpen() || j.isRolledBack()):
+		is(model.OutlookUndone, "has no worker", "")
 	case j.streak != nil:
 		is(model.OutlookCrashing, "has had a crash, and its workers have yet to run for a minute", j.streak.Sentence())
 	case j.now.Sub(j.crashedAt) < state.SteadyAfter:
@@ -120,6 +134,8 @@ func (j *rolloutJudge) verdict() model.Judgement {
 	case !result.Active:
 		is(model.OutlookOnHold, "is on hold", j.describeProgress())
 		result.Parked = still >= parkedAfter
+	case earlierAttempt(j.s, j.Rollout) != nil:
+		is(model.OutlookWell, "has begun again after its crashes", j.describeProgress())
 	default:
 		is(model.OutlookWell, "is going well", j.describeProgress())
 	}
@@ -152,9 +168,16 @@ func (j *rolloutJudge) hasWorkers() bool {
 
 // othersWork reports whether a version other than the given one has a worker that has begun to work since a time.
 func othersWork(s *state.State, group, version string, since time.Time) bool {
-	return slices.ContainsFunc(versionsOf(s, group), func(other string) bool {
-		return other != version && s.Peers.OldestWatched(group, other, true, since, 1) != nil
-	})
+	return otherAtWork(s, group, version, since) != nil
+}
+
+func otherAtWork(s *state.State, group, version string, since time.Time) *state.Peer {
+	for _, other := range versionsOf(s, group) {
+		if workers := s.Peers.OldestWatched(group, other, true, since, 1); other != version && workers != nil {
+			return workers[0]
+		}
+	}
+	return nil
 }
 
 // allWorkRuns reports whether every subscription has an ordinary worker.
@@ -162,28 +185,60 @@ func (j *rolloutJudge) allWorkRuns() bool {
 	return j.s.Tally(j.Group).Missing() == 0 && j.s.Peers.AnyReplacement(j.Group) == nil
 }
 
-// isRolledBack reports whether other versions have taken over all work for good. While a crashed worker may be waiting
-// for its restart, that requires a worker that has begun to work since the crash.
+func (j *rolloutJudge) stableFor() time.Duration { return j.s.Workloads.Of(j.Group).StableFor }
+
+// isRolledBack reports whether other versions have taken over all work for good. A crashed worker may be waiting for
+// its restart, and a dismissal hides its work. So after crashes, that takes a worker that has begun to work during the
+// rollout, or a streak that has waited for the restart in vain.
 func (j *rolloutJudge) isRolledBack() bool {
 	var since time.Time
-	if j.streak.IsOpen() {
-		since = j.streak.Last.EndedAt
+	waitedInVain := j.streak != nil && !j.streak.IsOpen() && !j.streak.Last.EndedAt.Before(j.crashedAt)
+	if (j.streak.IsOpen() || !j.FailingSince.IsZero()) && !waitedInVain {
+		since = model.Later(j.BeganAt, j.ReturnedAt)
 	}
 	return !j.hasWorkers() && j.allWorkRuns() && othersWork(j.s, j.Group, j.Version, since)
 }
 
-// isComplete reports whether all work runs stably on the new version. It waits a little after the last old worker has
-// left, because its successor may not have started yet. A job never runs for long, so its second run without a crash
-// counts instead.
-func (j *rolloutJudge) isComplete() bool {
-	if j.heard == nil || othersWork(j.s, j.Group, j.Version, time.Time{}) {
+func (j *rolloutJudge) describeRollback() string {
+	successor := otherAtWork(j.s, j.Group, j.Version, time.Time{}).Version()
+	return j.Version + " no longer runs, and " + cmp.Or(successor, "another version") + " has its work"
+}
+
+// hasRecovered reports whether the version has lasted since its last crash. Workers from before that prove nothing,
+// because the fault may lie in the work of one.
+func (j *rolloutJudge) hasRecovered() bool {
+	later := slices.Concat(j.s.Peers.OldestWatched(j.Group, j.Version, true, j.crashedAt, sampledOfVersion),
+		j.s.Peers.OldestWatched(j.Group, j.Version, false, j.crashedAt, sampledOfVersion))
+	hasLasted := func(p *state.Peer) bool { return j.heard(p).Sub(p.WorksSince()) >= j.stableFor() }
+	return !j.streak.IsLoop() && (slices.ContainsFunc(later, hasLasted) || j.hasEndedInOrder())
+}
+
+// hasEndedInOrder reports whether the newest run of a group that may rest was one of this version that ended in order.
+// Such a run need not last.
+func (j *rolloutJudge) hasEndedInOrder() bool {
+	if !j.s.MayRest(j.Group) || j.hasWorkers() && j.s.Jobs.CountIn(j.Group) == 0 {
 		return false
 	}
-	if j.allWorkRuns() && j.runsAgain && j.crashedAt.IsZero() {
+	for _, set := range j.s.WatchedRuns.Newest(j.Group) {
+		return set.Version == j.Version && set.End == model.RunDrained &&
+			!set.EndedAt.Before(model.Later(j.BeganAt, j.crashedAt))
+	}
+	return false
+}
+
+// isComplete reports whether all work runs stably on the new version. It waits a little after the last old worker has
+// left, because its successor may not have started yet. A job that does not say that it is one never runs for long, so
+// its second run without a crash counts instead.
+func (j *rolloutJudge) isComplete() bool {
+	if j.heard == nil || !j.FailingSince.IsZero() || j.streak.IsLoop() ||
+		othersWork(j.s, j.Group, j.Version, time.Time{}) {
+		return false
+	}
+	if j.allWorkRuns() && (j.hasEndedInOrder() || j.runsAgain && j.crashedAt.IsZero() && !j.s.MayRest(j.Group)) {
 		return true
 	}
-	return j.now.Sub(cmp.Or(j.ReplacedAt, j.BeganAt)) >= failures.MinHealthyRun &&
-		j.now.Sub(j.failedStartAt) >= state.SteadyAfter && WhyNotComplete(j.s, j.Group, j.Version, j.heard) == ""
+	return j.hasWorkers() && j.now.Sub(cmp.Or(j.ReplacedAt, j.BeganAt)) >= min(failures.MinHealthyRun, j.stableFor()) &&
+		j.now.Sub(j.failedStartAt) >= state.SteadyAfter && WhyNotComplete(j.s, j.Group, j.Version, j.now, j.heard) == ""
 }
 
 func (j *rolloutJudge) describeProgress() string {
@@ -206,6 +261,13 @@ func (j *rolloutJudge) describeProgress() string {
 		return text + ", and 1 subscription without a worker"
 	case missing > 1:
 		return text + ", and " + spelling.WithCommas(missing) + " subscriptions without a worker"
+	case othersWork(j.s, j.Group, j.Version, time.Time{}) && j.now.Sub(j.MovedAt) >= OnHoldAfter:
+		return text + "; waiting for the other versions to give up their work"
+	case othersWork(j.s, j.Group, j.Version, time.Time{}):
+		return text
+	}
+	if waitsFor := findObstacle(j.s, j.Group, j.Version, j.now); waitsFor != "" {
+		return text + "; waiting for " + waitsFor
 	}
 	return text
 }

@@ -43,8 +43,13 @@ func memberGrowth(d *state.Draft, group string, e model.MemberEdit) (more int) {
 
 const memberRemoved = "the member was removed"
 
+// removeMember also retires an idle job, which has no orphan that could be dismissed.
 func removeMember(d *state.Draft, name string, counts *model.MemberCounts) {
-	if d.Members.Get(name) != nil {
+	switch {
+	case d.Jobs.Get(name).IsIdle() && d.Members.Get(name) == nil:
+		d.PutJob(name, nil)
+		counts.Removed++
+	case d.Members.Get(name) != nil:
 		d.PutMember(name, nil)
 		if !d.Wanted(state.SplitName(name)) {
 			archiveRemovedCheckpoint(d, name)

@@ -18,7 +18,8 @@ import (
 //	a version without workers joins a group that runs or ran another      begins, and ends the current one*
 //	without labels: a join and an older worker's drain, within 2 min      begins, unless there is one
 //	the new version has no worker, and none may restart                   is abandoned, or ends as failing
-//	no old version has a worker, and each name has worked or is exempt    is complete
+//	no old version has a worker, and each name has lasted or is exempt    is complete
+//	the group scales to zero, and its last workers have left in order     is complete
 //	without labels: no name has marks, and the steps have ended           is complete
 //
 //	* except a version that the current one replaces: that is an undo, or an autoscaler
@@ -171,6 +172,12 @@ func endRollout(d *state.Draft, current *state.Rollout, end state.RolloutEnd) {
 		r.End = state.RolloutFailing
 	}
 	r.EndedAt = d.Now.UTC()
+	if r.End == state.RolloutComplete && !r.MovedAt.IsZero() { // the time that the version had to last does not count
+		r.EndedAt = r.MovedAt
+	}
+	if r.End != state.RolloutFailing { // that verdict was emitted when the failure began
+		d.EmitVerdict(&r, model.Verdict(r.End), "")
+	}
 	d.PutRollout(&r)
 	enqueueFailedOnNewVersion(d, &r, time.Time{})
 }
@@ -188,6 +195,8 @@ func endRolloutIfOver(d *state.Draft, group string) {
 		return !d.Now.Before(at)
 	}
 	switch f := d.Fleets.Get(group); {
+	case hasScaledToZero(d, r):
+		endRollout(d, r, state.RolloutComplete)
 	case !d.Peers.AnyOnNewVersion(r):
 		// The new version's workers may only be restarting.
 		if passed(r.LostAt.Add(restartWithin)) {
@@ -205,6 +214,21 @@ func endRolloutIfOver(d *state.Draft, group string) {
 	}
 }
 
+// hasScaledToZero reports whether the workers of a rollout's new version were the last to leave, and did so in order.
+func hasScaledToZero(d *state.Draft, r *state.Rollout) bool {
+	return d.Workloads.Of(r.Group).ScalesToZero() && !r.UndoneAt.IsZero() && !d.Peers.AnyOnNewVersion(r) &&
+		!d.Peers.AnyOnOldVersion(r) && d.NewestLog(r).CrashCount == 0 &&
+		!d.Placements.AnyVersionFailures(r, failures.Marked)
+}
+
+// MustLast returns how long a run must last in a rollout. Without version labels, no pipeline waits for a verdict.
+func MustLast(s *state.State, r *state.Rollout) time.Duration {
+	if r.Unlabelled() {
+		return failures.MinHealthyRun
+	}
+	return s.Workloads.Of(r.Group).StableFor
+}
+
 // allWorkOnNew reports whether each subscription has worked on the new version, or need not. It continues where its
 // last call has stopped, so a rollout reads each subscription about once.
 func allWorkOnNew(d *state.Draft, r *state.Rollout, passed func(time.Time) bool) bool {
@@ -212,7 +236,7 @@ func allWorkOnNew(d *state.Draft, r *state.Rollout, passed func(time.Time) bool)
 	for name, x := range d.Placements.From(from, r.Group) {
 		onNew := x.IsWorking() && r.Includes(x.Run.Version, x.Run.StartedAt) && x.VersionFailures == nil
 		needed := d.AnyOffer(x.Group, x.Subscription) && !IsExcused(&d.State, x, r)
-		if needed && (!onNew || !passed(WorkedAt(&d.State, x))) {
+		if needed && (!onNew || !passed(WorkedAt(&d.State, x, MustLast(&d.State, r)))) {
 			d.SetRolloutCursor(r.Group, name)
 			return false
 		}
@@ -222,16 +246,16 @@ func allWorkOnNew(d *state.Draft, r *state.Rollout, passed func(time.Time) bool)
 
 // WorkedAt returns when a serving subscription counts as having worked on its version. Merely waiting for a periodic
 // step does not count.
-func WorkedAt(s *state.State, x *state.Placement) time.Time {
+func WorkedAt(s *state.State, x *state.Placement, mustLast time.Duration) time.Time {
 	readyAt := x.CurrentRun().ReadyAt
 	// A periodic step has proved nothing until it has run on the new version.
 	if !awaitsStep(x, s.Checkpoints.Get(x.Name())) {
-		return readyAt.Add(failures.MinHealthyRun)
+		return readyAt.Add(mustLast)
 	}
 	if step := s.StepOfRun(x); step != nil && step.Failed > 0 { // its retries may still fail the run
-		return step.ErrorAt.Add(stepWithin)
+		return model.Later(step.ErrorAt.Add(stepWithin), readyAt.Add(mustLast))
 	}
-	return readyAt.Add(stepWithin)
+	return readyAt.Add(max(stepWithin, mustLast))
 }
 
 // awaitsStep reports whether a run still needs a successful step to count as working. That applies to a periodic step,
@@ -274,6 +298,9 @@ func (o *placementUpdate) countGap() {
 	if old == nil || o.ExemptIn(old.ForFailureRules()) {
 		return
 	}
+	r := *old
+	r.MovedAt = o.d.Now.UTC()
+	defer o.d.PutRollout(&r)
 	for run := range o.d.Runs.Newest(o.Group, o.Subscription) {
 		if !run.Worked() {
 			continue
@@ -283,11 +310,7 @@ func (o *placementUpdate) countGap() {
 		}
 		gap := o.d.Now.Sub(run.EndedAt)
 		o.d.RecordGap(old, state.WorkGap{Subscription: o.Subscription, Length: gap})
-		if gap > old.LongestGap {
-			r := *old
-			r.LongestGap = gap
-			o.d.PutRollout(&r)
-		}
+		r.LongestGap = max(r.LongestGap, gap)
 		return
 	}
 }

@@ -21,6 +21,7 @@ func updateRolloutAlarm(d *state.Draft, group string) {
 		d.Emit(model.EventRolloutFailing, model.EventData{
 			Group: group, Version: r.Version, Subscriptions: d.Placements.FailingIn(&r),
 		})
+		d.EmitVerdict(&r, model.VerdictFailing, "")
 	}
 }
 

@@ -43,6 +43,7 @@ func (d *day) check() {
 	}
 	for i := range d.episodes {
 		e := &d.episodes[i]
+		d.checkBadDeploys(e)
 		d.checkNotAbandoned(e)
 		if e.action.clean && e.surrounding.routine {
 			d.census.count(cleanEpisodes)

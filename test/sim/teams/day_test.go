@@ -114,9 +114,10 @@ type day struct {
 	workers, replacements []*worker
 	unwanted              []period
 	episodes              []episode
-	// In these periods, a version must be failing, or complete beside idle workers.
-	crashLoops []crashLoop
-	idleBlue   []deploy
+	// In these periods, a version must be failing, must not be praised, or must be complete.
+	crashLoops             []crashLoop
+	badDeploys             []badDeploy
+	idleBlue, repairedTags []deploy
 	// repeated has the times in which work has kept stopping.
 	repeated []outage
 	job      job

@@ -117,3 +117,41 @@ func (d *day) checkCrashLoop(loop crashLoop) {
 	}
 	d.checkOutage(loop.outage, complaint)
 }
+
+// checkBadDeploys demands that a verdict changes only on evidence, and that a repaired version can still complete.
+func (d *day) checkBadDeploys(e *episode) {
+	if !d.Version {
+		return
+	}
+	for _, bad := range d.badDeploys {
+		if complaint := d.findUnfoundedVerdict(bad, e.surrounding.well); e.contains(bad.from) && complaint != "" {
+			d.t.Error(complaint)
+		}
+	}
+	for _, repaired := range d.repairedTags {
+		complaint := d.findOtherVerdict(repaired, model.VerdictComplete)
+		if e.contains(repaired.from) && e.surrounding.well && complaint != "" {
+			d.excuseEpisode(e, complaint)
+		}
+	}
+}
+
+// findUnfoundedVerdict describes praise for a crashing version, or a rollback that has not happened, or returns "". A
+// service that is not well may miss crashes, but even then it must not take back a verdict.
+func (d *day) findUnfoundedVerdict(bad badDeploy, well bool) string {
+	hasFailed := false
+	for _, g := range d.glances {
+		if g.version != bad.version || !bad.contains(g.at) {
+			continue
+		}
+		praises := g.Verdict == model.VerdictComplete || g.Outlook == model.OutlookWell
+		switch {
+		case hasFailed && g.Verdict != model.VerdictFailing, well && praises && g.at.After(bad.knownFrom):
+			return fmt.Sprintf("at %s, %s keeps crashing, but %s", d.clock(g.at), g.version, g.Judgement)
+		case well && strings.Contains(g.Detail, "no longer runs"):
+			return fmt.Sprintf("at %s, nobody has rolled back, but %s", d.clock(g.at), g.Judgement)
+		}
+		hasFailed = g.Verdict == model.VerdictFailing
+	}
+	return ""
+}
