@@ -240,7 +240,8 @@ const finalMessageTimeout, finalMessageTimeoutInOutage = time.Second, 100 * time
 // once, and as failed unless its exit code is 0.
 func (a *agent) announceExit() {
 	seen := a.worker.Snapshot()
-	if a.leaving != nil && seen.Status != "" && !a.opts.isJob() { // the worker repeats its last message through a brief outage
+	// The worker repeats its last message through a brief outage.
+	if a.leaving != nil && seen.Status != "" && !a.opts.isJob() {
 		<-a.worker.Done()
 		return
 	}

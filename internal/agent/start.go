@@ -33,7 +33,8 @@ func (a *agent) begin(ctx, life context.Context, w client.Options) (err error) {
 	}
 	subs, early, err := a.awaitTurn(ctx, w.Subscriptions)
 	departure := client.Departure{Intent: client.Maintenance}
-	if err == nil && len(subs) > 0 {
+	switch {
+	case err == nil && len(subs) > 0:
 		environ := append(slices.Clip(a.environ), envSubscriptions+"="+joinNames(subs))
 		a.opts.heartbeatTimeout = a.worker.Snapshot().HeartbeatTimeout
 		if a.child, err = startChild(&a.opts, environ); err == nil {
@@ -45,9 +46,9 @@ func (a *agent) begin(ctx, life context.Context, w client.Options) (err error) {
 		err = fmt.Errorf("%w: %w", ErrNotStarted, err)
 		departure.Intent = client.HealthFailure
 		departure.Metadata = exitStatus{code: NotStartedCode(err)}.Metadata()
-	} else if a.opts.isJob() {
+	case a.opts.isJob():
 		departure.Intent = client.HealthFailure
-	} else if !a.opts.Replacement {
+	case !a.opts.Replacement:
 		departure.Intent = client.Graceful
 	}
 	close(a.ended)

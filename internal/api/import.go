@@ -69,8 +69,9 @@ func readExported(wrong *wire.Fields, pointer string, b *apigen.ExportedSubscrip
 	if s := b.Step; s != nil {
 		e.Step = &state.Step{
 			Schedule:    model.Schedule{Every: wire.Duration(s.EverySeconds), DueAt: instant("/step/due_at", s.DueAt)},
-			SucceededAt: instant("/step/succeeded_at", s.SucceededAt), Took: wire.Duration(wire.Value(s.DurationSeconds)),
-			NotRunYet: s.SucceededAt == nil && b.CheckpointJSON == nil,
+			SucceededAt: instant("/step/succeeded_at", s.SucceededAt),
+			Took:        wire.Duration(wire.Value(s.DurationSeconds)),
+			NotRunYet:   s.SucceededAt == nil && b.CheckpointJSON == nil,
 		}
 	}
 	return e

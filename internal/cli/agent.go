@@ -182,7 +182,8 @@ func (f *agentFlags) fill(s *streams, args []string) error {
 	if err := f.fillList(); err != nil {
 		return err
 	}
-	if o.Managed() || o.Once || o.Worker.Capacity != 0 || o.Worker.NextRunWithin != 0 { // a missing mode is reported later
+	// A missing mode is reported later.
+	if o.Managed() || o.Once || o.Worker.Capacity != 0 || o.Worker.NextRunWithin != 0 {
 		o.Worker.InstanceID = cmp.Or(o.Worker.InstanceID, client.DefaultInstanceID())
 	}
 	if o.Replacement { // duplicates with the same id would all get the work

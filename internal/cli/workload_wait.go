@@ -41,7 +41,7 @@ as soon as that version is failing, and with 5 if the wait times out.`,
 			err := await(cmd.Context(), w.client, limit, w.look)
 			if exitCode(err) == exitWaitEnded && w.isPartial() {
 				err = fmt.Errorf("%w\nA group is one deployment. If you deploy only a part of %s, give that part a "+
-					"group of its own.", err, w.group) //nolint:staticcheck // a paragraph for people
+					"group of its own", err, w.group)
 			}
 			if w.last.text != nil {
 				err = cmp.Or(err, w.client.printJSON(w.last))

@@ -56,7 +56,7 @@ func TestWorkloadWait_JudgesOnlyTheDeployThatItWaitsFor(t *testing.T) {
 			verdict, crashes, more, workers)}
 	}
 	known := answer{status: http.StatusOK, body: `{"items": [{"group": "g"}], "total": 1}`}
-	const untested = `"untested": true,`
+	running, atRest := poll("progressing", 1, 0, ""), poll("progressing", 0, 0, `"untested": true,`)
 	for name, tt := range map[string]struct {
 		polls []answer
 		flag  string
@@ -66,14 +66,15 @@ func TestWorkloadWait_JudgesOnlyTheDeployThatItWaitsFor(t *testing.T) {
 		"an earlier failure": {
 			[]answer{poll("failing", 0, 3, ""), poll("failing", 1, 3, ""), poll("complete", 1, 3, "")}, "-q", 0, "",
 		},
-		"it crashes again":   {[]answer{poll("failing", 0, 3, ""), poll("failing", 0, 4, "")}, "-q", 6, "v2 is failing"},
-		"it fails meanwhile": {[]answer{poll("progressing", 1, 0, ""), poll("failing", 0, 3, "")}, "-q", 6, "v2 is failing"},
-		"at rest":            {[]answer{poll("progressing", 0, 0, untested)}, "--wait-timeout=1s", 5, "--allow-untested"},
-		"at rest, accepted":  {[]answer{poll("progressing", 0, 0, untested)}, "--allow-untested", 0, "has not run yet"},
-		"a part of a group":  {[]answer{poll("progressing", 1, 0, "")}, "--wait-timeout=1s", 5, "A group is one deployment"},
+		"it crashes again":   {[]answer{poll("failing", 0, 3, ""), poll("failing", 0, 4, "")}, "-q", 6, "is failing"},
+		"it fails meanwhile": {[]answer{running, poll("failing", 0, 3, "")}, "-q", 6, "v2 is failing"},
+		"at rest":            {[]answer{atRest}, "--wait-timeout=1s", 5, "--allow-untested"},
+		"at rest, accepted":  {[]answer{atRest}, "--allow-untested", 0, "has not run yet"},
+		"a part of a group":  {[]answer{running}, "--wait-timeout=1s", 5, "A group is one deployment"},
 	} {
 		service := newFakeService(t, append([]answer{known}, tt.polls...)...)
-		code, out, errOut := execute(t, nil, "workload", "wait", "g", "--version", "v2", tt.flag, "--server", service.URL)
+		code, out, errOut := execute(t, nil, "workload", "wait", "g", "--version", "v2", tt.flag,
+			"--server", service.URL)
 		assert.Equal(t, tt.code, code, name)
 		assert.Contains(t, out+errOut, tt.says, name)
 	}

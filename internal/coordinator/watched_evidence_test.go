@@ -137,7 +137,9 @@ func TestJudgeRollout_AVerdictChangesOnlyOnEvidence(t *testing.T) {
 			delete(c.running, "last")
 			c.announce("last", model.IntentHealthFailure, 0)
 			c.live(2)
-			assert.Empty(c.t, c.advice())
+			for _, problem := range health.OfGroup(c.View(), time.Now(), "g").Problems {
+				assert.Empty(c.t, problem.Advice)
+			}
 		}, "^failing: .*" + rolledBack, []string{failing}, 1},
 		"the same tag again": {func(c *choosers) {
 			c.failsAndIsRolledBack()
@@ -175,13 +177,6 @@ func (c *choosers) dismissAll() {
 		_, err := c.DismissOrphan(c.t.Context(), o.ID, "")
 		require.NoError(c.t, err)
 	}
-}
-
-func (c *choosers) advice() (text string) {
-	for _, problem := range health.OfGroup(c.View(), time.Now(), "g").Problems {
-		text += problem.Advice
-	}
-	return text
 }
 
 func TestJudgeRollout_WorkersWithoutSubscriptionsCompleteByLasting(t *testing.T) {

@@ -59,14 +59,15 @@ func (rd *Reader) JudgeRollout(group, version string) (RolloutReport, error) {
 		report.countStep(x, v.StepOf(x, now))
 	}
 	for _, r := range []*state.Rollout{v.Rollouts.Newest(group), v.WatchedRollouts.Newest(group)} {
-		if r != nil && r.Version == report.judged().Name {
-			report.Number = max(report.Number, r.Number)
-			// Use the rollout's record too, because its first workers may have been replaced since.
-			report.LongestGap = max(report.LongestGap, r.LongestGap)
-			report.LongestOverlap = max(report.LongestOverlap, r.LongestOverlap)
-			report.Uncertain = r.Uncertain
-			report.Crashes = v.LogOf(r).CrashCount
+		if r == nil || r.Version != report.judged().Name {
+			continue
 		}
+		report.Number = max(report.Number, r.Number)
+		// Use the rollout's record too, because its first workers may have been replaced since.
+		report.LongestGap = max(report.LongestGap, r.LongestGap)
+		report.LongestOverlap = max(report.LongestOverlap, r.LongestOverlap)
+		report.Uncertain = r.Uncertain
+		report.Crashes = v.LogOf(r).CrashCount
 	}
 	if rd.rules.Settings(v, group).Shared {
 		report.LongestOverlap = 0

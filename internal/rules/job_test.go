@@ -118,7 +118,9 @@ func TestUpdateJobs(t *testing.T) {
 			for _, intent := range []model.Intent{bad, good, good, bad, good} {
 				l.reportsRun(intent)
 			}
-		}, []string{"30s orphaned [s]", "1m0s orphaned_ended [s]", "3m30s orphaned [s]", "4m0s orphaned_ended [s]"}, idle},
+		}, []string{
+			"30s orphaned [s]", "1m0s orphaned_ended [s]", "3m30s orphaned [s]", "4m0s orphaned_ended [s]",
+		}, idle},
 		"a job that becomes an ordinary worker": {func(l *timeline) {
 			l.runs("a", good)
 			l.starts("b", nil, "s")

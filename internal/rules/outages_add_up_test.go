@@ -42,11 +42,13 @@ func TestUpdateCrashes_RunsOfAnyLengthAddUp(t *testing.T) {
 	playTimelines(t, map[string]timelineCase{
 		"the first run is left out": {
 			story(alike, true, 30*minute, 2*minute, 2*minute),
-			[]string{"34m0s orphaned [s]", "38m0s orphaned_ended [s]"}, "^fine",
+			[]string{"34m0s orphaned [s]", "38m0s orphaned_ended [s]"},
+			"^fine",
 		},
 		"announced failures at any age, with a limit on the doubling": {
 			story(alike, true, 15*minute, 15*minute, 15*minute),
-			[]string{"45m0s orphaned [s]", "1h5m0s orphaned_ended [s]"}, "^fine",
+			[]string{"45m0s orphaned [s]", "1h5m0s orphaned_ended [s]"},
+			"^fine",
 		},
 		"a run that lasts twice as long":         {story(alike, true, 2*minute, 2*minute, 4*minute, 2*minute), nil, "^fine"},
 		"machines that vanish after ten minutes": {story(alike, false, 10*minute, 10*minute, 10*minute), nil, "^fine"},
@@ -56,12 +58,14 @@ func TestUpdateCrashes_RunsOfAnyLengthAddUp(t *testing.T) {
 		},
 		"new ids without an incarnation": {
 			story(func(_ int, hb *model.Heartbeat) { hb.Incarnation = "" }, false, 2*minute, 2*minute, 2*minute),
-			[]string{"6m20s orphaned [s]", "10m0s orphaned_ended [s]"}, "^fine",
+			[]string{"6m20s orphaned [s]", "10m0s orphaned_ended [s]"},
+			"^fine",
 		},
 		"another version needs only a minute": {
 			story(func(n int, hb *model.Heartbeat) { onVersion(fmt.Sprint("v", n/3))(hb) }, true,
 				5*minute, 5*minute, 5*minute),
-			[]string{"15m0s orphaned [s]", "16m0s orphaned_ended [s]"}, "^fine",
+			[]string{"15m0s orphaned [s]", "16m0s orphaned_ended [s]"},
+			"^fine",
 		},
 	})
 }
@@ -98,7 +102,9 @@ func TestFindFlapping_AddsOutagesUp(t *testing.T) {
 		l.freezes(7, 35*time.Second)
 	}
 	playTimelines(t, map[string]timelineCase{
-		"it keeps freezing": {flap, []string{"2m10s orphaned [s]"}, "1 subscription is on a worker that flaps: a flaps"},
+		"it keeps freezing": {
+			flap, []string{"2m10s orphaned [s]"}, "1 subscription is on a worker that flaps: a flaps",
+		},
 		"its work is declared": {func(l *timeline) {
 			l.declare(nil, "s")
 			flap(l)

@@ -30,14 +30,17 @@ func TestUpdateStaffing_RaisesTheAlarmOfTooFewWorkers(t *testing.T) {
 			l.vanishes("a")
 			l.passes(time.Minute)
 		}, nil, "^fine"},
-		"one after another is lost": {func(l *timeline) {
-			l.consumers(3)
-			for _, id := range []string{"a", "b", "c"} {
-				l.exits(id, model.IntentGraceful)
-				l.passes(time.Minute)
-			}
-		}, []string{"1m30s understaffed [b]", "2m0s understaffed [c b]"},
-			"^degraded: 2 workers are missing: min_workers is 3, and the group has 1 at work"},
+		"one after another is lost": {
+			func(l *timeline) {
+				l.consumers(3)
+				for _, id := range []string{"a", "b", "c"} {
+					l.exits(id, model.IntentGraceful)
+					l.passes(time.Minute)
+				}
+			},
+			[]string{"1m30s understaffed [b]", "2m0s understaffed [c b]"},
+			"^degraded: 2 workers are missing: min_workers is 3, and the group has 1 at work",
+		},
 		"a worker without work does not count": {func(l *timeline) {
 			l.consumers(4)
 			l.exits("a", model.IntentGraceful)

@@ -283,7 +283,8 @@ func TestJobs_ShowTheLastRunAndTheNext(t *testing.T) {
 		w := model.DefaultWorkload(model.DefaultGroup)
 		w.MinWorkers = new(2)
 		f.must(f.Declare(t.Context(), w, coordinator.DeclareOptions{}))
-		for job, intent := range map[string]model.Intent{"backup": model.IntentGraceful, "export": model.IntentHealthFailure} {
+		ends := map[string]model.Intent{"backup": model.IntentGraceful, "export": model.IntentHealthFailure}
+		for job, intent := range ends {
 			f.must(f.HandleShutdown(t.Context(), model.Shutdown{
 				Group: model.DefaultGroup, InstanceID: job, Intent: intent, Finished: true, HasDrainTimeout: true,
 				Subscriptions: []string{job}, HasSubscriptions: true, NextRunWithin: time.Hour,

@@ -177,7 +177,8 @@ func describeEvent(e *model.Event) (sentence, cause string) {
 		return describeOrphans(d), fmt.Sprintf("%s is %s.", peer, d.Cause)
 	case model.EventRolloutJudged:
 		version := clipName(cmp.Or(d.Version, "the new workers"))
-		return fmt.Sprintf("The rollout of %s %s is %s.", version, inGroup(d), d.Verdict), clip(d.Detail, maxMessageDetail)
+		return fmt.Sprintf("The rollout of %s %s is %s.", version, inGroup(d), d.Verdict),
+			clip(d.Detail, maxMessageDetail)
 	case model.EventWebhookTest:
 		return "This is a test from coordsvc.", ""
 	}

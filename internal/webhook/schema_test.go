@@ -143,7 +143,8 @@ func exampleEvents() []model.Event {
 		model.EventSubscriptionStuckEnded:    heldUp,
 
 		model.EventSubscriptionUnderstaffed: {
-			Group: "orders", Epoch: 3, Peers: []string{"worker-1"}, Reason: "min_workers is 3, and the group has 2 at work",
+			Group: "orders", Epoch: 3, Peers: []string{"worker-1"},
+			Reason: "min_workers is 3, and the group has 2 at work",
 		},
 		model.EventSubscriptionUnderstaffedEnded: {Group: "orders", Epoch: 3, Peers: []string{"worker-1"}},
 

@@ -56,7 +56,9 @@ type Group struct {
 }
 
 // Running counts the subscriptions that work, without those that are handing over or idle.
-func (g *Group) Running() int { return g.Working - g.Tally[state.RowHandingOver] - g.Tally[state.RowIdle] }
+func (g *Group) Running() int {
+	return g.Working - g.Tally[state.RowHandingOver] - g.Tally[state.RowIdle]
+}
 
 // OfGroup returns a group's health.
 func OfGroup(s *state.State, now time.Time, group string) Group {

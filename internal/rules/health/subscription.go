@@ -50,7 +50,7 @@ func (s State) DisplayName() string {
 // Status says whether a subscription works.
 type Status struct {
 	State State
-	// Since is when it last worked. If it is served, idle or paused, Since is when that began, or zero if no record tells.
+	// Since is when it last worked. If it is served, idle or paused, Since is when that began, or zero if unknown.
 	Since time.Time
 	// Cause says why it does not work, or how its job is doing. It may be a user's text.
 	Cause string

@@ -46,7 +46,8 @@ func silenceMatches(s *state.Silence, e *model.Event) bool {
 }
 
 func matchesAll(pattern string, names []string) bool {
-	return pattern == "" || !slices.ContainsFunc(names, func(name string) bool { return !glob.MatchPlain(pattern, name) })
+	return pattern == "" ||
+		!slices.ContainsFunc(names, func(name string) bool { return !glob.MatchPlain(pattern, name) })
 }
 
 // SilencesWorker reports whether an active silence for some workers covers a subscription that one of them has left.

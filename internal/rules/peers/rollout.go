@@ -191,8 +191,9 @@ func startsRuns(changes []state.RunChange, version string) bool {
 // replaced it. Either the whole group was down, or release 219b78f abandoned a canary after ten minutes. last may be
 // nil.
 func isVersionBack(last *state.Rollout, before []string, changes []state.RunChange) bool {
-	return last != nil && last.End != "" && last.End != state.RolloutComplete && slices.Contains(before, last.Version) &&
-		startsRuns(changes, last.Version) && (!last.LostAt.IsZero() || len(before) > 1)
+	return last != nil && last.End != "" && last.End != state.RolloutComplete &&
+		slices.Contains(before, last.Version) && startsRuns(changes, last.Version) &&
+		(!last.LostAt.IsZero() || len(before) > 1)
 }
 
 func isOnProbation(r *state.Rollout, now time.Time) bool {
@@ -247,8 +248,8 @@ func reopenRollout(d *state.Draft, ended *state.Rollout, movedAt time.Time) *sta
 	return &again
 }
 
-// recordExitInRollout adds a crash to the log of the group's rollout, or withdraws it if the process has come back. p is
-// the record that follows old.
+// recordExitInRollout adds a crash to the log of the group's rollout, or withdraws it if the process has come back. p
+// is the record that follows old.
 func recordExitInRollout(d *state.Draft, old, p *state.Peer, end *state.ProcessEnd) {
 	r := d.NewestRollout(old.Group)
 	if old.Transient || old.IsReplacement() || !r.OnNewVersion(old) {

@@ -92,7 +92,8 @@ func findHandovers(s *state.State, group string, unstored []state.RunSet, since,
 			gap = max(gap, now.Sub(stopped))
 		}
 		w := s.Workloads.Of(group)
-		if rests := s.Jobs.Of(group, sub) != nil || w.ScalesToZero() && w.DismissAfter > 0 && gap > w.DismissAfter; !rests {
+		scaledDown := w.ScalesToZero() && w.DismissAfter > 0 && gap > w.DismissAfter
+		if !scaledDown && s.Jobs.Of(group, sub) == nil { // a rest is no gap
 			h.Gaps, _ = state.WithGap(h.Gaps, state.WorkGap{Subscription: sub, Length: gap})
 		}
 		h.LongestOverlap = max(h.LongestOverlap, longestOverlapOf(recent.spans, since))

@@ -55,7 +55,7 @@ func findObstacle(s *state.State, group, version string, now time.Time) string {
 		return "a worker that reports " + x.Subscription
 	}
 	for _, streak := range append(s.Crashes.Loops(group).First(1), s.Crashes.WorstOnVersion(group, version)) {
-		if streak == nil {
+		if !streak.IsOpen() { // a dormant one belongs to an earlier attempt
 			continue
 		}
 		needed := state.SteadyAfter

@@ -139,12 +139,13 @@ func (c *census) count(what string) {
 }
 
 func (c *census) String() string {
-	text := fmt.Sprintf("%d %s, and %d %s. These excuses were needed:\n",
+	var text strings.Builder
+	fmt.Fprintf(&text, "%d %s, and %d %s. These excuses were needed:\n",
 		c.needed[outagesDue], outagesDue, c.needed[cleanEpisodes], cleanEpisodes)
 	for _, x := range excuses() {
-		text += fmt.Sprintf("%6d  %s\n", c.needed[x.when], x.when)
+		fmt.Fprintf(&text, "%6d  %s\n", c.needed[x.when], x.when)
 	}
-	return text
+	return text.String()
 }
 
 func TestTheManualListsTheSameExcuses(t *testing.T) {
