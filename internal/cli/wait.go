@@ -69,7 +69,7 @@ func await(ctx context.Context, client *clientFlags, limit time.Duration, look f
 		case <-ticker.C:
 		case <-ctx.Done():
 			if errors.Is(context.Cause(ctx), ranOut) {
-				return &exitError{exitWaitEnded, fmt.Errorf("%s after %s", progress, limit)}
+				return &exitError{exitWaitEnded, fmt.Errorf("gave up after %s: %s", limit, progress)}
 			}
 			return fmt.Errorf("the wait was interrupted: %s", progress)
 		}

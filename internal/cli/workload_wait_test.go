@@ -37,7 +37,7 @@ func TestWorkloadWait_PrintsTheJudgementOfWatchedWork(t *testing.T) {
 		says          string
 	}{
 		{"failing", "--wait-timeout=1m", 6, "SUMMARY"},
-		{"complete", "--wait-timeout=1s", 5, "SUMMARY.*--allow-idle.*idle workers.*3 remained after 1s"},
+		{"complete", "--wait-timeout=1s", 5, "after 1s: SUMMARY.*--allow-idle.*idle workers.*3 remained"},
 		{"complete", "--allow-idle", 0, "v2 is complete"},
 		{"complete", "--allow-idle", 0, "complete before the wait began.* started 2h ago"},
 	} {

@@ -15,9 +15,9 @@ func (p *screen) jobs(b *query.Board) node {
 	columns := []views.Column{
 		{Name: "Job"},
 		{Name: "Status", Width: views.WidthState},
-		{Name: "Last run", Width: views.WidthFate},
-		{Name: "Last success", Width: views.WidthFate},
-		{Name: "Next run due by", Width: views.WidthFate},
+		{Name: "Last run", Width: views.WidthWhen},
+		{Name: "Last success", Width: views.WidthWhen},
+		{Name: "Next run due by", Width: views.WidthWhen},
 	}
 	return tableExcerpt(p, "jobs", "Jobs", columns, b.Jobs, func(job *query.Job) views.Row {
 		r := row(elementID("job", job.Subscription), p.subscriptionLink(job.Group, job.Subscription),
