@@ -184,7 +184,7 @@ func TestShutdownWaitsUntilTheDrainHasEnded(t *testing.T) {
 		},
 		"too long": {
 			answers: []answer{accepted, {status: 200, body: `{"status":"draining"}`}}, code: exitWaitEnded,
-			args: []string{"--wait-timeout", "700ms"}, text: "after 700ms: w/1 is still draining",
+			args: []string{"--wait-timeout", "700ms"}, text: "gave up after 700ms: w/1 is still draining",
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

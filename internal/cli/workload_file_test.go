@@ -87,6 +87,7 @@ func TestWorkloadFile_IsReadBackAsItWas(t *testing.T) {
 			Subscriptions: w.Subscriptions, AlertAfterSeconds: new(1.5), StartWithinSeconds: new(86400.0),
 			ReturnWithinSeconds: new(90.0), ReportWithinSeconds: new(0.0), Place: new(false), WhenCutOff: &w.WhenCutOff,
 			KeepRemovedSeconds: new(60.0), DismissAfterSeconds: new(0.0), SharedSubscriptions: new(true),
+			StableForSeconds: new(5.0),
 		}}}, got, text)
 	}
 }

@@ -153,6 +153,24 @@ func TestJudgeRollout_AVerdictChangesOnlyOnEvidence(t *testing.T) {
 			c.crashes(3)
 			c.live(1)
 		}, "^failing: the rollout of v2 is failing", []string{failing, failing}, 1},
+		"its pod is replaced in the first minute": {func(c *choosers) {
+			c.finish("old")
+			c.start("first", "v2", "a", "b")
+			c.live(20)
+			c.finish("first")
+			c.live(1)
+			c.start("second", "v2", "a", "b")
+			c.live(55)
+		}, "^progressing", nil, 1},
+		"the next version crashes once": {func(c *choosers) {
+			c.fails()
+			c.start("fix", "v3", "a", "b")
+			c.live(5)
+			delete(c.running, "fix")
+			c.announce("fix", model.IntentHealthFailure, 0)
+			c.start("restarted", "v3", "a", "b")
+			c.live(65)
+		}, "^complete", []string{failing, "v3 complete"}, 2},
 		"a canary is undone": {func(c *choosers) {
 			c.start("canary", "v2", "a")
 			c.live(30)

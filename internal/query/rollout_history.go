@@ -109,7 +109,14 @@ func judgePlaced(v *state.State, r *state.Rollout, log *state.RolloutLog, now ti
 		lasting.Detail = "waiting for " + describeLasting(v, r, now)
 		return lasting
 	case now.Sub(lastChange(r, log)) > peers.OnHoldAfter && v.Peers.CountWithStatus(r.Group, model.StatusDraining) == 0:
-		return is(model.VerdictProgressing, model.OutlookOnHold, "is on hold")
+		onHold := is(model.VerdictProgressing, model.OutlookOnHold, "is on hold")
+		onHold.Detail = "waiting for all work to run on this version"
+		if v.Peers.AnyOnOldVersion(r) {
+			onHold.Detail = "waiting for the workers of other versions to leave"
+		}
+		return onHold
+	case v.Tally(r.Group).Working() == 0 && v.Tally(r.Group).Missing() > 0:
+		return is(model.VerdictProgressing, model.OutlookTroubled, "goes on, but no work is running")
 	}
 	return is(model.VerdictProgressing, model.OutlookWell, "is going well")
 }

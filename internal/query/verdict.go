@@ -176,6 +176,9 @@ func (r *RolloutReport) hasReplacedAll(v *state.State, group string) bool {
 // isSettled reports whether every subscription either works and has no failures on the judged version, or need not
 // work.
 func isSettled(v *state.State, group string, judged *VersionReport, now time.Time) bool {
+	if r := v.Rollouts.Current(group); r != nil && r.Version == judged.Name && !r.Unlabelled() {
+		return false // the rules decide when a rollout is complete
+	}
 	newest := cmp.Or(v.Rollouts.Newest(group), &state.Rollout{})
 	mustLast := v.Workloads.Of(group).StableFor
 	if newest.End == state.RolloutComplete && newest.Version == judged.Name && !judged.Began.After(newest.EndedAt) {

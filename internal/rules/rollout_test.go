@@ -144,3 +144,40 @@ func TestUnrecordedRollout_LeavesTheCurrentOneAlone(t *testing.T) {
 	require.NoError(t, c.entry(func(d *state.Draft) error { d.EnqueueAll(); return nil }))
 	assert.True(t, c.failing())
 }
+
+func TestEndRollout_AVersionThatTakesOverFailingWorkMustLast(t *testing.T) {
+	t.Parallel()
+	c := alone(t, "v1")
+	for range 3 {
+		c.fail("a", "s")
+		c.wait(time.Minute)
+		c.settle()
+	}
+	c.joinAs("v2", "b", "s")
+	c.finish("a")
+	c.wait(time.Minute)
+	c.settle()
+	assert.Equal(t, []string{"[v1] to v2: "}, c.rollouts())
+	c.wait(time.Minute)
+	c.obey("b")
+	assert.Equal(t, []string{"[v1] to v2: complete"}, c.rollouts())
+}
+
+func TestJudgeVersion_ALoopOfLongRunsFailsACompleteRollout(t *testing.T) {
+	t.Parallel()
+	for lasts, want := range map[time.Duration]bool{70 * time.Second: true, time.Second: false} {
+		c := alone(t, "v1")
+		c.joinAs("v2", "b", "s")
+		c.finish("a")
+		c.settle()
+		c.wait(70 * time.Second)
+		require.Equal(t, []string{"[v1] to v2: complete"}, c.rollouts())
+		for range 5 {
+			c.fail("b", "s")
+			c.wait(20 * time.Second)
+			c.settle()
+			c.wait(lasts)
+		}
+		assert.Equal(t, want, c.draft.Rollouts.Failing(model.DefaultGroup) != nil, lasts)
+	}
+}

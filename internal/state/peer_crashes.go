@@ -70,6 +70,9 @@ func (p *Peer) AnnouncedFailure() bool {
 // subscription can have this name, because it contains a control character.
 const AnyWork = "\tany"
 
+// LoopCrashes is how many crashes in a row make a crash loop.
+const LoopCrashes = 3
+
 // CrashStreak counts the successive crashes of a subscription's workers, under any ids. The table of its transitions
 // is in rules/peers/crash_loop.go.
 type CrashStreak struct {
@@ -77,6 +80,8 @@ type CrashStreak struct {
 	Subscription string `json:"subscription"`
 	// Count is the number of successive crashes. It is 0 while the streak is dormant: see DormantSince.
 	Count int `json:"count"`
+	// Inherited is how many of them were on versions before that of Last.
+	Inherited int `json:"inherited,omitempty"`
 	// Since is the end of the first crashed process.
 	Since time.Time `json:"since"`
 	Last  Crash     `json:"last"`
@@ -112,6 +117,11 @@ func (c *CrashStreak) IsOpen() bool { return c != nil && c.Count > 0 }
 
 // IsLoop reports whether the streak has become a crash loop. The receiver may be nil.
 func (c *CrashStreak) IsLoop() bool { return c != nil && c.AlarmID != "" }
+
+// IsLoopOfVersion reports whether this is a crash loop even without the crashes of earlier versions.
+func (c *CrashStreak) IsLoopOfVersion() bool {
+	return c.IsLoop() && (c.Inherited == 0 || c.Count-c.Inherited >= LoopCrashes)
+}
 
 // EndsAfter returns how long a worker of the crashed version must last to end the streak. The limit keeps an alarm from
 // staying open for hours after the repair.

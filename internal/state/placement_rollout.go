@@ -162,6 +162,12 @@ func (t *Rollouts) Newest(group string) *Rollout {
 	return nil
 }
 
+// IsOnProbation reports whether a rollout was complete less than an hour ago, so that the crashes of its version still
+// count. The receiver may be nil.
+func (r *Rollout) IsOnProbation(now time.Time) bool {
+	return r != nil && r.End == RolloutComplete && now.Sub(r.EndedAt) < time.Hour
+}
+
 // Before returns the rollout that came before r in its group, or nil.
 func (t *Rollouts) Before(r *Rollout) *Rollout {
 	for other := range t.Of(r.Group) {

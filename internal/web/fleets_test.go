@@ -143,7 +143,7 @@ func TestFleet_AnOrderlyRolloutOfTwelvePodsIsNeverRed(t *testing.T) {
 		}
 		f.live(12 * time.Second)
 		f.shows("/groups/orders", "12 of 12 workers on this version; waiting for the version to last 50 s more")
-		f.live(50 * time.Second)
+		f.live(55 * time.Second)
 		f.shows("/", "orders is fine.", "12 Workers", "12 terminated workers")
 		f.shows("/groups/orders", "2.0 → 1.9 is complete", "12 running")
 		f.shows(f.link("/groups/orders", "Rollouts"), "Rollouts 1", "2.0 → 1.9 Complete")

@@ -38,7 +38,7 @@ func TestTroubleOneBadMachineFailsNoGoodVersion(t *testing.T) {
 		w.fate = where(fails(1), func(a attempt) bool { return a.process == bad })
 		w.play(3 * time.Minute)
 		f.announce(w.on("old")[0], false)
-		w.play(time.Minute)
+		w.play(2 * time.Minute)
 		assert.Zero(t, w.failingAt)
 		assert.Equal(t, model.VerdictComplete, f.rollout("new").Verdict)
 	})
@@ -72,6 +72,7 @@ func TestTroubleARolloutCompletesWhileANameStillLacksRoom(t *testing.T) {
 			f.spawn(old.ID, "new")
 			f.pass(15 * time.Second)
 		}
+		f.pass(time.Minute)
 		assert.Equal(t, model.VerdictComplete, f.rollout("new").Verdict)
 	})
 }

@@ -82,6 +82,7 @@ func TestScenarioAfterAnOldBackupLivingWorkersRestartTheirOwnWork(t *testing.T) 
 				events := f.eventsAfter(f.restoredAt)
 				delete(events, model.EventLeaderChanged)
 				delete(events, model.EventPeerJoined)
+				delete(events, model.EventRolloutJudged)
 				assert.Empty(t, events)
 			})
 		}

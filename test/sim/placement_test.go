@@ -230,7 +230,7 @@ func TestScenarioARolloutTakesTheLeastPossibleMoves(t *testing.T) {
 		entries uint64
 	}{
 		"new worker first":  {surge: true, moves: 100, entries: 51},
-		"old worker first":  {moves: 120, entries: 54},
+		"old worker first":  {moves: 120, entries: 53},
 		"under the same id": {sameID: true, moves: 100, entries: 51}, // each gets its work back, with a new token
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -260,7 +260,7 @@ func TestScenarioARolloutTakesTheLeastPossibleMoves(t *testing.T) {
 						f.pass(time.Second)
 					}
 				}
-				f.pass(40 * time.Second)
+				f.pass(70 * time.Second)
 				f.checkServed()
 				assert.Equal(t, c.moves, f.moves())
 				assert.Equal(t, c.entries, f.store.newest-before)

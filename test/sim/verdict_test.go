@@ -25,7 +25,7 @@ func (f *fleet) rollout(version string) query.RolloutReport {
 
 func TestScenarioAGoodRolloutProgressesAndCompletes(t *testing.T) {
 	scenario(t, 2, 4, defaults, func(t *testing.T, f *fleet) {
-		f.pass(10 * time.Second)
+		f.pass(time.Minute)
 		assert.Equal(t, model.VerdictComplete, f.rollout("").Verdict)
 		assert.Equal(t, model.VerdictProgressing, f.rollout("new").Verdict)
 		for _, old := range f.living() {
@@ -36,7 +36,7 @@ func TestScenarioAGoodRolloutProgressesAndCompletes(t *testing.T) {
 			f.pass(3 * time.Second)
 		}
 		assert.Equal(t, model.VerdictProgressing, f.rollout("new").Verdict, "the last runs are young")
-		f.pass(10 * time.Second)
+		f.pass(time.Minute)
 		report := f.rollout("new")
 		assert.Equal(t, model.VerdictComplete, report.Verdict)
 		require.Len(t, report.Versions, 1)

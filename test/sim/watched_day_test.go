@@ -64,9 +64,9 @@ func (f *watchedFleet) playDay() {
 	}
 }
 
-// expect lets two calm minutes pass. It then checks the verdict, and that the phase has paged once or not at all.
+// expect lets three calm minutes pass. It then checks the verdict, and that the phase has paged once or not at all.
 func (f *watchedFleet) expect(phase, version, page string) {
-	f.live(2 * time.Minute)
+	f.live(3 * time.Minute)
 	phase = fmt.Sprintf("seed %d, after %s", f.seed, phase)
 	group := health.OfGroup(f.leader().View(), time.Now(), watchedGroup)
 	require.Equal(f.t, health.Fine, group.Level, "%s: %s", phase, group.Reason)

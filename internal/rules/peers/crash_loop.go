@@ -29,8 +29,6 @@ import (
 //	loop          (no record)   the same, if no crash has been noticed for a minute
 //	dormant       (no record)   15 minutes pass
 
-const loopCrashes = 3
-
 // queueExitForStreaks queues the end of a process, so that UpdateCrashes counts it in the crash streaks.
 func queueExitForStreaks(d *state.Draft, old, p *state.Peer, end *state.ProcessEnd) {
 	if !old.IsWatched() || (d.Crashes.Len() == 0 || old.IsReplacement()) && end.How != state.Crashed {
@@ -159,7 +157,10 @@ func withdrawLastCrash(streak *state.CrashStreak) {
 func countCrash(streak *state.CrashStreak, crash *state.ProcessEnd) {
 	if crash.Version == streak.Last.Version {
 		streak.Count += streak.DormantCount
+	} else {
+		streak.Inherited = streak.Count
 	}
+	streak.Inherited = min(streak.Inherited, streak.Count) // a crash may have been withdrawn
 	streak.DormantCount = 0
 	streak.DormantSince = time.Time{}
 	if streak.IsOpen() {
@@ -187,7 +188,7 @@ func (r Rules) storeStreak(d *state.Draft, streak *state.CrashStreak) {
 	old := d.Crashes.Get(name)
 	if streak.Count+streak.DormantCount <= 0 || !isStillNeeded(d, streak) || r.reviewStreak(d, streak) {
 		streak = nil
-	} else if !streak.IsLoop() && streak.Count >= loopCrashes &&
+	} else if !streak.IsLoop() && streak.Count >= state.LoopCrashes &&
 		streak.Last.EndedAt.Sub(streak.Since) >= d.Workloads.Of(group).AlertAfter {
 		streak.AlarmID = streak.Last.ID
 	}

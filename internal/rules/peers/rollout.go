@@ -38,8 +38,6 @@ const (
 	// longestRecreate is the longest gap between the old version's drain and the new version's start that counts as one
 	// rollout. Otherwise a group that was scaled to zero overnight would have a rollout of many hours.
 	longestRecreate = time.Hour
-	// probation is how long after a complete rollout the crashes of its version count in its record.
-	probation = time.Hour
 	// judgeEvery is how often the current rollouts are judged, because an unchanged heartbeat can complete one.
 	judgeEvery = time.Second
 	// maxVersions limits the versions that are tracked for a group, in case the version label differs for each worker.
@@ -196,17 +194,13 @@ func isVersionBack(last *state.Rollout, before []string, changes []state.RunChan
 		(!last.LostAt.IsZero() || len(before) > 1)
 }
 
-func isOnProbation(r *state.Rollout, now time.Time) bool {
-	return r != nil && r.End == state.RolloutComplete && now.Sub(r.EndedAt) < probation
-}
-
 // failsProbation reports whether the version of a complete rollout has got into a crash loop soon afterwards.
 func failsProbation(d *state.Draft, last *state.Rollout) bool {
-	if !isOnProbation(last, d.Now) {
+	if !last.IsOnProbation(d.Now) {
 		return false
 	}
 	streak := d.Crashes.WorstOnVersion(last.Group, last.Version)
-	return streak.IsLoop() && streak.Last.EndedAt.After(last.EndedAt) && d.Peers.Workers(last.Group) == 0
+	return streak.IsLoopOfVersion() && streak.Last.EndedAt.After(last.EndedAt) && d.Peers.Workers(last.Group) == 0
 }
 
 // earlierAttempt returns the rollout before r, if that had the same version, and has ended with crashes shortly before.
@@ -256,7 +250,7 @@ func recordExitInRollout(d *state.Draft, old, p *state.Peer, end *state.ProcessE
 		return
 	}
 	switch {
-	case r.End != "" && (!isOnProbation(r, d.Now) || p.Version() != old.Version()): // the next deploy may kill
+	case r.End != "" && (!r.IsOnProbation(d.Now) || p.Version() != old.Version()): // the next deploy may kill
 	case end.How == state.Crashed:
 		if earlier := earlierAttempt(&d.State, r); earlier != nil && r.End == "" && d.WatchedRollouts.Contains(r) {
 			r = resumeAttempt(d, r, earlier)
@@ -296,9 +290,11 @@ func (r Rules) missesHeartbeats(d *state.Draft, group string) bool {
 func applyVerdict(d *state.Draft, r *state.Rollout, changes []state.RunChange) {
 	j := newRolloutJudge(&d.State, r, d.NewestLog(r), d.Now)
 	j.heard = d.LastHeard
-	j.runsAgain = !r.LostAt.IsZero() && startsRuns(changes, r.Version)
+	// A worker that is replaced at once is no job.
+	j.runsAgain = !r.LostAt.IsZero() && d.Now.Sub(r.LostAt) >= failures.MinHealthyRun &&
+		d.Now.Sub(r.BeganAt) >= j.stableFor() && startsRuns(changes, r.Version)
 	switch {
-	case j.streak.IsLoop() && r.FailingSince.IsZero():
+	case j.streak.IsLoopOfVersion() && r.FailingSince.IsZero():
 		r.FailingSince = d.Now.UTC()
 		d.EmitVerdict(r, model.VerdictFailing, j.streak.Sentence())
 	case !r.FailingSince.IsZero() && j.hasRecovered():

@@ -109,7 +109,7 @@ func (j *rolloutJudge) verdict() model.Judgement {
 		result.Detail = detail
 	}
 	switch {
-	case j.streak.IsLoop():
+	case j.streak.IsLoopOfVersion():
 		result.Verdict = model.VerdictFailing
 		is(model.OutlookFailing, "is failing", j.streak.Sentence())
 	case !j.FailingSince.IsZero():

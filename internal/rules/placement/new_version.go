@@ -10,6 +10,7 @@ import (
 
 // judgeVersion decides whether the newest failed or crashed run counts against the new version of the group's rollout.
 func (o *placementUpdate) judgeVersion(untestedConfig bool) {
+	o.reopenIfProbationFails()
 	r := o.d.Rollouts.Current(o.Group)
 	// A config that has never worked says nothing about the version.
 	if r == nil || untestedConfig {
@@ -23,6 +24,20 @@ func (o *placementUpdate) judgeVersion(untestedConfig bool) {
 	if outage {
 		recordOutage(o.d, r)
 	}
+}
+
+// reopenIfProbationFails continues a complete rollout if all work keeps failing on its version. Quick failures point to
+// an outage instead, because the version has lasted.
+func (o *placementUpdate) reopenIfProbationFails() {
+	last, bad := o.d.Rollouts.Newest(o.Group), o.LastOfStreak()
+	if !o.Failing() || !last.IsOnProbation(o.d.Now) || last.Unlabelled() || bad.Version != last.Version ||
+		bad.Lasted < failures.MinHealthyRun || o.ExemptIn(last.ForFailureRules()) || o.d.Tally(o.Group).Working() > 0 {
+		return
+	}
+	again := *last
+	again.End = ""
+	again.EndedAt = time.Time{}
+	o.d.PutRollout(&again)
 }
 
 // recordOutage records an outage in the rollout, and queues the subscriptions whose recent failures it may explain. It

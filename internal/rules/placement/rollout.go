@@ -19,6 +19,7 @@ import (
 //	without labels: a join and an older worker's drain, within 2 min      begins, unless there is one
 //	the new version has no worker, and none may restart                   is abandoned, or ends as failing
 //	no old version has a worker, and each name has lasted or is exempt    is complete
+//	within an hour after that, all work keeps failing after longer runs   goes on
 //	the group scales to zero, and its last workers have left in order     is complete
 //	without labels: no name has marks, and the steps have ended           is complete
 //
@@ -203,7 +204,9 @@ func endRolloutIfOver(d *state.Draft, group string) {
 			endRollout(d, r, state.RolloutAbandoned)
 		}
 	case !d.Peers.AnyOnOldVersion(r):
-		if allWorkOnNew(d, r, passed) && !d.Placements.AnyVersionFailures(r, failures.Pausing) {
+		// After a restart of the service, the workers first need time to report what has failed meanwhile.
+		if allWorkOnNew(d, r, passed) && !d.Placements.AnyVersionFailures(r, failures.Pausing) &&
+			passed(d.QuietUntil) && anyHasLasted(d, r, passed) {
 			endRollout(d, r, state.RolloutComplete)
 		}
 	// Only some workers were replaced, as when one node is drained.
@@ -212,6 +215,20 @@ func endRolloutIfOver(d *state.Draft, group string) {
 			endRollout(d, r, state.RolloutComplete)
 		}
 	}
+}
+
+// anyHasLasted reports whether some work has lasted on the new version, or none is meant to run. A version proves
+// nothing by taking over work that is excused, because it was failing before.
+func anyHasLasted(d *state.Draft, r *state.Rollout, passed func(time.Time) bool) bool {
+	isNeeded := false
+	for _, x := range d.Placements.All(r.Group) {
+		if x.IsWorking() && r.Includes(x.Run.Version, x.Run.StartedAt) &&
+			passed(WorkedAt(&d.State, x, MustLast(&d.State, r))) && !x.Failing() {
+			return true
+		}
+		isNeeded = isNeeded || x.Pause == nil && (x.Owned() || x.Streak > 0)
+	}
+	return !isNeeded || r.Unlabelled()
 }
 
 // hasScaledToZero reports whether the workers of a rollout's new version were the last to leave, and did so in order.
