@@ -142,6 +142,7 @@ func printEvent(client *clientFlags, e *decoded[model.Event]) {
 		{"worker", d.InstanceID},
 		{"subscriptions", firstNames(d.SubscriptionNames())},
 		{"version", d.Version},
+		{"verdict", string(d.Verdict)},
 		{"cause", string(d.Cause)},
 		{"reason", d.Reason},
 		{"end", string(d.End)},

@@ -32,6 +32,7 @@ func (m *Monitor) logEvent(e *model.Event) {
 		{"identity", d.Identity},
 		{"reason", d.Reason},
 		{"version", d.Version},
+		{"verdict", string(d.Verdict)},
 		{"end", string(d.End)},
 		{"detail", d.Detail},
 	} {

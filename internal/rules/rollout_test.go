@@ -179,5 +179,6 @@ func TestJudgeVersion_ALoopOfLongRunsFailsACompleteRollout(t *testing.T) {
 			c.wait(lasts)
 		}
 		assert.Equal(t, want, c.draft.Rollouts.Failing(model.DefaultGroup) != nil, lasts)
+		assert.Len(t, c.rollouts(), 1)
 	}
 }

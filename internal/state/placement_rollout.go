@@ -217,17 +217,27 @@ func (t *Rollouts) AllCurrent() iter.Seq[*Rollout] {
 	}
 }
 
-// PutRollout writes a rollout's record. An ended rollout is no longer the current one.
+// PutRollout writes the record of a rollout of placed workers.
 func (d *Draft) PutRollout(r *Rollout) {
-	d.trackBeginOrEnd(&d.Rollouts, r)
+	d.putRollout(&d.Rollouts, r)
 	if r.End != "" {
-		put(d, &d.Rollouts.Table, r.Group, nil)
-		d.RecordSample(r)
 		delete(d.rolloutCursor, r.Group)
 		delete(d.lastSuccess, r.Group)
 	}
-	put(d, &d.Rollouts.Table, r.name(), r)
 	d.EnqueueGroup(r.Group)
+}
+
+// putRollout writes a rollout's record. Current and ended rollouts have different keys, so it also deletes the record
+// under the other key.
+func (d *Draft) putRollout(t *Rollouts, r *Rollout) {
+	d.trackBeginOrEnd(t, r)
+	other := Name(r.Group, descending(r.Number))
+	if r.End != "" {
+		other = r.Group
+		d.RecordSample(r)
+	}
+	put(d, &t.Table, other, nil)
+	put(d, &t.Table, r.name(), r)
 }
 
 func (p *Peer) availableKeys(keys *table.Keys) {

@@ -154,15 +154,5 @@ func (d *Draft) SwapWatchedVersions(group string, versions []string) (before []s
 	return before
 }
 
-// PutWatchedRollout writes a rollout's record. Current and ended rollouts have different keys, so it also deletes the
-// record under the other key.
-func (d *Draft) PutWatchedRollout(r *Rollout) {
-	d.trackBeginOrEnd(&d.WatchedRollouts, r)
-	other := Name(r.Group, descending(r.Number))
-	if r.End != "" {
-		other = r.Group
-		d.RecordSample(r)
-	}
-	put(d, &d.WatchedRollouts.Table, other, nil)
-	put(d, &d.WatchedRollouts.Table, r.name(), r)
-}
+// PutWatchedRollout writes the record of a rollout of watched workers.
+func (d *Draft) PutWatchedRollout(r *Rollout) { d.putRollout(&d.WatchedRollouts, r) }

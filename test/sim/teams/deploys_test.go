@@ -108,7 +108,7 @@ func (d *day) deployBadVersion() {
 		}
 	}
 	if rolledBackAt.IsZero() {
-		time.Sleep(oneOf(d.dice, d.Timeout, d.dice.seconds(0, 120)))
+		time.Sleep(oneOf(d.dice, d.Timeout, min(d.dice.seconds(0, 120), d.longestRestartDelay(starts+1))))
 		rolledBackAt = time.Now()
 		rollBack()
 	}
