@@ -26,3 +26,13 @@
   differences:
     TestCompatHTTPContract:
       - "PUT /v1/workloads/{group}: the `if_updated_at` request property's maxLength was set to `64`"
+
+- step: "`workload wait` now exits with 6"
+  differences:
+    TestCompatCommandsAndFlags: [workload wait --fail-fast]
+
+- step: If a program validates a group's export
+  differences:
+    TestCompatHTTPContract:
+      - "GET /v1/workloads/{group}/export-with-former: the `workload/alert_after_seconds` response property's max was increased from `86400.00` to `3456000.00` for the response status `200`"
+      - "GET /v1/workloads/{group}/export: the `workload/alert_after_seconds` response property's max was increased from `86400.00` to `3456000.00` for the response status `200`"
