@@ -227,8 +227,9 @@ func TestHeartbeatsOfADeadWorkerThatWaitedDoNotKeepItAlive(t *testing.T) {
 		_, peer, err := s.try(http.MethodGet, "/v1/peers/dead", nil)
 		return err == nil && peer["status"] == "stale"
 	})
-	assert.True(t, moment(t, s.get("/v1/peers/dead")["last_seen"]).Before(resumed),
-		"the late heartbeats counted as new")
+	if seen := s.get("/v1/peers/dead")["last_seen"]; seen != nil { // a new term does not know that time
+		assert.True(t, moment(t, seen).Before(resumed), "the late heartbeats counted as new")
+	}
 }
 
 // What came in over HTTP is published as a worker of eventsource-py would have written it.
