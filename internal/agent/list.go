@@ -236,5 +236,6 @@ func (l *listRunner) begin(ctx context.Context) (stop func(), _ error) {
 	return func() {
 		cancel()
 		running.Wait()
+		_ = l.m.opts.List.write(nil) // a program that died just before has left its names there
 	}, nil
 }

@@ -86,7 +86,8 @@ func TestAJobsAgentDeliversItsResultAfterAnOutage(t *testing.T) {
 	s := serve(t, t.TempDir())
 	proxy := loopback.NewProxy(t, strings.TrimPrefix(s.url, "http://"))
 	proxy.Cut()
-	w := wrap(t, "http://"+proxy.Addr(), "a", "true", "--subscriptions", "backup", "--next-run-within", "1h")
+	w := wrap(t, "http://"+proxy.Addr(), "a", "true", "--subscriptions", "backup", "--next-run-within", "1h",
+		"--log-level", "debug")
 	eventually(t, "it has tried for longer than another agent would",
 		func() bool { return strings.Count(w.stderr(), "shutdown notification not accepted") > 8 })
 	proxy.Restore()
