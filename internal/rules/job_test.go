@@ -34,6 +34,14 @@ func (l *timeline) reportsRun(intent model.Intent) {
 	l.passes(time.Minute)
 }
 
+func (l *timeline) retiresJob() {
+	require.NoError(l.t, l.entry(func(d *state.Draft) error {
+		edit := model.MemberEdit{Remove: []string{"s"}}
+		_, err := l.rules.Placement().EditMembers(d, model.DefaultGroup, edit, &model.MemberCounts{})
+		return err
+	}))
+}
+
 func TestUpdateJobs(t *testing.T) {
 	t.Parallel()
 	const good, bad = model.IntentGraceful, model.IntentHealthFailure
@@ -78,13 +86,49 @@ func TestUpdateJobs(t *testing.T) {
 		}, nil, "^fine: 1 subscription is running"},
 		"it is retired while idle": {func(l *timeline) {
 			l.runs("a", good)
-			require.NoError(l.t, l.entry(func(d *state.Draft) error {
-				edit := model.MemberEdit{Remove: []string{"s"}}
-				_, err := l.rules.Placement().EditMembers(d, model.DefaultGroup, edit, &model.MemberCounts{})
-				return err
-			}))
+			l.retiresJob()
 			l.passes(3 * jobPeriod)
 		}, nil, "^fine: it has no subscriptions"},
+		"it is retired after a failure": {func(l *timeline) {
+			l.runs("a", bad)
+			l.retiresJob()
+			l.passes(3 * jobPeriod)
+		}, []string{"40s orphaned [s]", "1m0s orphaned_ended [s]"}, "^fine: it has no subscriptions"},
+		"a run by hand repairs it, and keeps its schedule": {func(l *timeline) {
+			l.runs("a", bad)
+			l.starts("by hand", nil, "s")
+			l.passes(time.Minute)
+			l.vanishes("by hand")
+			l.announce(&model.Shutdown{
+				Group: model.DefaultGroup, InstanceID: "by hand", Intent: good, Finished: true, HasDrainTimeout: true,
+				Metadata: []byte(`{"exit_code": 0}`),
+			})
+			l.passes(time.Minute)
+			assert.Regexp(l.t, idle, l.summary())
+			l.passes(jobPeriod)
+		}, []string{"40s orphaned [s]", "2m0s orphaned_ended [s]", "7m30s orphaned [s]"}, "has missed a run"},
+		"a run by hand is interrupted": {func(l *timeline) {
+			l.runs("a", bad)
+			l.starts("by hand", nil, "s")
+			l.exits("by hand", good)
+			l.passes(time.Minute)
+		}, []string{"40s orphaned [s]"}, "has lost its run on by hand"},
+		"a retry hangs": {func(l *timeline) {
+			l.runs("a", good)
+			l.passes(3 * time.Minute)
+			l.beginsRun("b")
+			l.exits("b", bad)
+			l.beginsRun("c")
+			l.passes(2 * time.Minute)
+		}, []string{"5m10s orphaned [s]"}, "failed on b 2 min ago"},
+		"a dismissal of a declared job": {func(l *timeline) {
+			l.declare(nil, "s")
+			l.runs("a", bad)
+			l.dismisses("a", "s")
+			l.passes(time.Minute)
+			assert.Regexp(l.t, idle, l.summary())
+			l.passes(jobPeriod)
+		}, []string{"40s orphaned [s]", "1m0s orphaned_ended [s]", "6m30s orphaned [s]"}, "has missed a run"},
 		"a quick retry": {func(l *timeline) {
 			l.beginsRun("a")
 			l.exits("a", bad)

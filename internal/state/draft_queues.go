@@ -18,7 +18,7 @@ type dirty struct {
 	// dirtyAlarms names the peers whose alarms must be updated because a crash loop has changed. It is a set, because
 	// one worker may be part of a thousand loops.
 	dirtyAlarms tree.Set
-	// dirtyJobs and dismissedJobs name the jobs to evaluate and to delete, and dirtyStaffing the groups whose workers
+	// dirtyJobs and dismissedJobs name the jobs to evaluate and to dismiss, and dirtyStaffing the groups whose workers
 	// must be counted.
 	dirtyJobs, dismissedJobs, dirtyStaffing tree.Set
 	// dirtyClaims names the claims that the rules must check again, because a related record has changed.

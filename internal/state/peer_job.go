@@ -5,6 +5,7 @@ import (
 	"iter"
 	"time"
 
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/state/table"
 )
 
@@ -24,6 +25,8 @@ type Job struct {
 	// Last is the newest run that has ended.
 	Last        JobRun    `json:"last,omitzero"`
 	SucceededAt time.Time `json:"succeeded_at,omitzero"`
+	// DismissedAt is when an operator last dismissed the trouble of a declared job, or zero.
+	DismissedAt time.Time `json:"dismissed_at,omitzero"`
 	// Trouble is what has gone wrong most recently since SucceededAt, and DownSince is when anything first did.
 	Trouble   JobTrouble `json:"trouble,omitempty"`
 	DownSince time.Time  `json:"down_since,omitzero"`
@@ -77,11 +80,18 @@ func (p *Peer) IsJobRun() bool { return p.IsWatched() && (p.NextRunWithin > 0 ||
 // Name returns the key of the record in its table.
 func (j *Job) Name() string { return Name(j.Group, j.Subscription) }
 
-// IsIdle reports whether the job's last run has succeeded, and the next is not overdue. The receiver may be nil.
+// IsIdle reports whether the job's last run has succeeded or been dismissed, and the next is not overdue. The
+// receiver may be nil.
 func (j *Job) IsIdle() bool { return j != nil && j.StartedAt.IsZero() && j.Trouble == "" }
 
+// IdleSince returns when the job last became idle.
+func (j *Job) IdleSince() time.Time { return model.Later(j.SucceededAt, j.DismissedAt) }
+
+// DueAfterRest returns when the job's last idle time ends.
+func (j *Job) DueAfterRest() time.Time { return j.IdleSince().Add(j.Within) }
+
 // NextRunBy returns when the next run must have begun.
-func (j *Job) NextRunBy() time.Time { return cmp.Or(j.StartedAt, j.SucceededAt).Add(j.Within) }
+func (j *Job) NextRunBy() time.Time { return cmp.Or(j.StartedAt, j.IdleSince()).Add(j.Within) }
 
 // Jobs is the table of jobs, keyed by group and subscription.
 type Jobs struct {
@@ -191,12 +201,12 @@ func (d *Draft) enqueueJobsIn(group ...string) {
 // DirtyJobs pops and yields a group, a subscription and the id of one of its runs or "", joined into a name.
 func (d *Draft) DirtyJobs() iter.Seq[string] { return popAll(&d.dirtyJobs) }
 
-// EnqueueDismissedJob queues a subscription's job for its deletion, if it has one.
+// EnqueueDismissedJob queues a subscription's job, whose orphan has been dismissed, if it has one.
 func (d *Draft) EnqueueDismissedJob(group, sub string) {
 	if d.Jobs.Of(group, sub) != nil {
 		d.dismissedJobs.Insert(Name(group, sub))
 	}
 }
 
-// DismissedJobs pops and yields the names of the jobs to delete.
+// DismissedJobs pops and yields the names of the jobs whose orphans have been dismissed.
 func (d *Draft) DismissedJobs() iter.Seq[string] { return popAll(&d.dismissedJobs) }

@@ -19,7 +19,7 @@ func statusOfJob(s *state.State, now time.Time, k model.SubscriptionKey) (_ Stat
 	switch job.Trouble {
 	case "":
 		status.State = Idle
-		status.Since = job.SucceededAt
+		status.Since = job.IdleSince()
 	case state.JobMissed:
 		status.State = Waiting
 	case state.JobOverran:
@@ -57,11 +57,10 @@ func (t *Problem) describeJobs(s *state.State, now time.Time, group string) {
 		state.JobMissed:  "Check the job's scheduler.",
 		state.JobOverran: "Stop that run if it hangs, or else raise its next_run_within.",
 	}[job.Trouble] + " The alarm ends when a run succeeds."
-	switch {
-	case s.Declared(group, job.Subscription):
-		t.Advice += " If the job is no longer needed, remove it from the workload, and dismiss its orphan."
-	case job.StartedAt.IsZero(): // only then is there an orphan
-		t.Advice += " If the job is no longer needed, run " +
-			shellCommand("orphans dismiss --group", group, job.Subscription) + "."
+	if s.Workloads.Declares(group, job.Subscription) {
+		t.Advice += " If the job is no longer needed, remove it from the workload's subscriptions, and then run "
+	} else {
+		t.Advice += " If the job is no longer needed, run "
 	}
+	t.Advice += shellCommand("workload remove", group, job.Subscription) + "."
 }

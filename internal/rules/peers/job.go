@@ -13,23 +13,24 @@ import (
 // A job is a watched subscription whose workers send next_run_within_seconds. Its alarm spans its runs, so that the
 // start of a run, which resolves the orphan of the last, proves nothing.
 //
-//	from         to           when                                                    its alarm is raised
-//	-----------  -----------  ------------------------------------------------------  -----------------------------
+//	from         to           when                                                   its alarm is raised
+//	-----------  -----------  -----------------------------------------------------  ------------------------------
 //	(no record)  running      a heartbeat with the field reports the subscription
-//	any          idle         a notification with the field announces no failure
-//	any          failed       a notification with the field announces a failure       after alert_after, between runs
-//	running      lost         the run leaves an orphan without such a notification    after alert_after, between runs
-//	idle         missed       the time passes without a run, which opens an orphan    after alert_after, between runs
-//	running      overran      the run has been going for that time                    at once
-//	any          (no record)  its orphan is dismissed or removed, or it is placed
-//	idle         (no record)  an operator removes it
-//	running      (no record)  a worker outlasts that time without sending the field, although earlier runs did
-//	any          (no record)  a worker that has never sent the field ends in order
+//	any          idle         a run ends in order, or by hand with exit code 0
+//	any          failed       a run announces a failure                              after alert_after, between runs*
+//	running      lost         the run leaves an orphan in any other way              after alert_after, between runs*
+//	idle         missed       the time passes without a run, which opens an orphan   after alert_after, between runs
+//	running      overran      the run has been going for that time                   at once
+//	any          idle         its orphan is dismissed, but a workload declares it
+//	any          (no record)  an operator retires it: see RetireJob and dismissJob
+//	any          (no record)  it has got a lasting worker: see hasLastingWorker
+//
+//	* or during the retry, once the last success is older than that time
 
 // UpdateJobs evaluates the jobs whose runs have changed, or whose time has come.
 func (r Rules) UpdateJobs(d *state.Draft) {
 	for name := range d.DismissedJobs() {
-		storeJob(d, name, nil)
+		r.dismissJob(d, name)
 		if d.Full() {
 			return
 		}
@@ -46,6 +47,33 @@ func (r Rules) UpdateJobs(d *state.Draft) {
 	}
 }
 
+// dismissJob ends a job's trouble. A declared job is still needed, so it only waits for its next run.
+func (r Rules) dismissJob(d *state.Draft, name string) {
+	group, sub := state.SplitName(name)
+	if d.Jobs.Get(name) == nil || !d.Declared(group, sub) {
+		storeJob(d, name, nil)
+		return
+	}
+	job := *d.Jobs.Get(name)
+	job.DismissedAt = d.Now.UTC()
+	clearTrouble(&job)
+	storeJob(d, name, &job)
+	r.updateJob(d, group, sub, nil)
+}
+
+// RetireJob forgets a job in any state, with its orphan, and reports whether there was one.
+func RetireJob(d *state.Draft, k model.SubscriptionKey) bool {
+	job := d.Jobs.Of(k.Group, k.Subscription)
+	if job == nil {
+		return false
+	}
+	if former := PeerWithOrphan(d, k); former != nil {
+		resolveOrphanOf(d, former, k.Subscription, model.ResolvedRetired)
+	}
+	storeJob(d, job.Name(), nil)
+	return true
+}
+
 // updateJob evaluates one job. run is a peer that may have news about it, or nil.
 func (r Rules) updateJob(d *state.Draft, group, sub string, run *state.Peer) {
 	job := *cmp.Or(d.Jobs.Of(group, sub), &state.Job{Group: group, Subscription: sub})
@@ -53,9 +81,12 @@ func (r Rules) updateJob(d *state.Draft, group, sub string, run *state.Peer) {
 	if run.IsJobRun() && !run.IsReplacement() && slices.Contains(run.Serves, sub) {
 		applyJobReport(&job, run)
 	}
-	if job.Within == 0 || IsOffered(&d.State, group, sub) || hasBecomeOrdinary(d, &job) {
+	if job.Within == 0 || hasLastingWorker(d, &job) {
 		storeJob(d, job.Name(), nil)
 		return
+	}
+	if byHand := successByHand(d, &job); byHand != nil {
+		endGoodRun(&job, state.JobRun{ID: byHand.ID, EndedAt: d.Now.UTC()})
 	}
 	resolveEarlierRuns(d, &job)
 	switch {
@@ -66,12 +97,19 @@ func (r Rules) updateJob(d *state.Draft, group, sub string, run *state.Peer) {
 	case !d.Peers.Dropped(group, sub):
 		r.reviewStoppedJob(d, &job)
 	}
-	if job.Trouble == state.JobOverran && job.InHeartbeats && !d.Peers.LookUp(group, job.Runner).IsJobRun() &&
-		d.Peers.HasWatchedRunner(group, sub) { // it has become a lasting worker
-		storeJob(d, job.Name(), nil)
-		return
-	}
 	storeJob(d, job.Name(), &job)
+}
+
+// hasLastingWorker reports whether the job's subscription is placed now, or has a worker that has outlasted the job's
+// time without calling itself a job.
+func hasLastingWorker(d *state.Draft, job *state.Job) bool {
+	return IsOffered(&d.State, job.Group, job.Subscription) || runsByHand(d, job) && !d.Now.Before(job.NextRunBy())
+}
+
+// runsByHand reports whether the job's current run lacks the field, although the earlier runs sent it from their start.
+func runsByHand(d *state.Draft, job *state.Job) bool {
+	return !job.StartedAt.IsZero() && job.InHeartbeats && d.Peers.HasWatchedRunner(job.Group, job.Subscription) &&
+		!d.Peers.LookUp(job.Group, job.Runner).IsJobRun()
 }
 
 // applyJobReport records what a run's heartbeats or its last notification have said. A repeat changes nothing.
@@ -84,30 +122,35 @@ func applyJobReport(job *state.Job, run *state.Peer) {
 		job.Within = end.Within
 		last := state.JobRun{ID: run.ID, EndedAt: end.At}
 		if end.Failed {
-			last.ExitCode = exitCodeOf(run)
+			last.ExitCode, _ = exitCodeOf(run)
 			endBadRun(job, last, state.JobFailed)
 			return
 		}
-		endRun(job, last)
-		job.SucceededAt = end.At
-		clearTrouble(job)
+		endGoodRun(job, last)
 	}
 }
 
-func exitCodeOf(run *state.Peer) int {
+// exitCodeOf returns the exit code that the agent reports for a program that has ended by itself, or has failed.
+func exitCodeOf(run *state.Peer) (code int, isKnown bool) {
 	var metadata struct {
-		ExitCode int `json:"exit_code"`
+		ExitCode *int `json:"exit_code"`
 	}
-	if run.Drain != nil {
-		_ = json.Unmarshal(run.Drain.Metadata, &metadata) // the metadata may be absent, or have any form
+	if run.Drain == nil || json.Unmarshal(run.Drain.Metadata, &metadata) != nil || metadata.ExitCode == nil {
+		return 0, false
 	}
-	return metadata.ExitCode
+	return *metadata.ExitCode, true
 }
 
 func endRun(job *state.Job, last state.JobRun) {
 	job.Last = last
 	job.Runner = last.ID
 	job.StartedAt = time.Time{}
+}
+
+func endGoodRun(job *state.Job, last state.JobRun) {
+	endRun(job, last)
+	job.SucceededAt = last.EndedAt
+	clearTrouble(job)
 }
 
 func endBadRun(job *state.Job, last state.JobRun, trouble state.JobTrouble) {
@@ -126,11 +169,17 @@ func clearTrouble(job *state.Job) {
 	job.AlarmID = ""
 }
 
-// hasBecomeOrdinary reports whether a job's subscription was last left in order by a worker that is no job.
-func hasBecomeOrdinary(d *state.Draft, job *state.Job) bool {
-	former := PeerWithOrphan(d, model.SubscriptionKey{Group: job.Group, Subscription: job.Subscription})
-	return former != nil && !former.IsJobRun() && former.WorkFinished && exitKindOf(former) == state.EndedInOrder &&
-		!former.Episode.Find(job.Subscription).Dropped && !former.Drain.ReceivedAt.Before(job.Last.EndedAt)
+// successByHand returns the worker that has just ended a run with exit code 0 but without the field, or nil. An orderly
+// end is not enough, because a run that is interrupted ends in order too.
+func successByHand(d *state.Draft, job *state.Job) *state.Peer {
+	p := PeerWithOrphan(d, model.SubscriptionKey{Group: job.Group, Subscription: job.Subscription})
+	if p == nil || p.IsJobRun() || p.Episode.Find(job.Subscription).Dropped { // as the orphan of a missed run is
+		return nil
+	}
+	if code, isKnown := exitCodeOf(p); !isKnown || code != 0 || p.Drain.ReceivedAt.Before(job.Last.EndedAt) {
+		return nil
+	}
+	return p
 }
 
 // resolveEarlierRuns resolves the orphans that the job's last run has made obsolete. That run may have sent no
@@ -151,10 +200,14 @@ func resolveEarlierRuns(d *state.Draft, job *state.Job) {
 		if old.ID == job.Last.ID {
 			how = model.ResolvedRecovered
 		}
-		p := *old
-		resolve(d, &p, how, "", func(o *state.Orphan) bool { return o.Subscription == job.Subscription })
-		putPeer(d, &p)
+		resolveOrphanOf(d, old, job.Subscription, how)
 	}
+}
+
+func resolveOrphanOf(d *state.Draft, old *state.Peer, sub string, how model.Resolution) {
+	p := *old
+	resolve(d, &p, how, "", func(o *state.Orphan) bool { return o.Subscription == sub })
+	putPeer(d, &p)
 }
 
 func reviewRunningJob(d *state.Draft, job *state.Job) {
@@ -168,11 +221,19 @@ func reviewRunningJob(d *state.Draft, job *state.Job) {
 		}
 	}
 	job.StartedAt = cmp.Or(job.StartedAt, oldest, d.Now).UTC()
-	if jobWaitsUntil(d, job, job.NextRunBy()) {
+	isRetry := (job.Trouble == state.JobFailed || job.Trouble == state.JobLost) && !job.SucceededAt.IsZero() &&
+		!runsByHand(d, job)
+	switch {
+	case !jobWaitsUntil(d, job, job.NextRunBy()):
+		setTrouble(job, state.JobOverran, job.NextRunBy())
+	case !isRetry || job.AlarmID != "" || jobWaitsUntil(d, job, model.Later(jobAlarmAt(d, job), job.DueAfterRest())):
 		return
 	}
-	setTrouble(job, state.JobOverran, job.NextRunBy())
 	job.AlarmID = cmp.Or(job.AlarmID, job.Runner)
+}
+
+func jobAlarmAt(d *state.Draft, job *state.Job) time.Time {
+	return job.DownSince.Add(d.Workloads.Of(job.Group).AlertAfter)
 }
 
 func (r Rules) reviewStoppedJob(d *state.Draft, job *state.Job) {
@@ -184,7 +245,8 @@ func (r Rules) reviewStoppedJob(d *state.Draft, job *state.Job) {
 			trouble = state.JobFailed
 		}
 		stoppedAt := former.RefTo(former.Episode.Find(job.Subscription)).StoppedAt()
-		endBadRun(job, state.JobRun{ID: former.ID, EndedAt: stoppedAt.UTC(), ExitCode: exitCodeOf(former)}, trouble)
+		code, _ := exitCodeOf(former)
+		endBadRun(job, state.JobRun{ID: former.ID, EndedAt: stoppedAt.UTC(), ExitCode: code}, trouble)
 	case former != nil:
 	case job.Trouble == "" && jobWaitsUntil(d, job, job.NextRunBy()):
 		return
@@ -193,7 +255,7 @@ func (r Rules) reviewStoppedJob(d *state.Draft, job *state.Job) {
 		setTrouble(job, cmp.Or(job.Trouble, state.JobMissed), d.Now)
 		r.orphanJob(d, job)
 	}
-	if job.AlarmID == "" && !jobWaitsUntil(d, job, job.DownSince.Add(d.Workloads.Of(job.Group).AlertAfter)) {
+	if job.AlarmID == "" && !jobWaitsUntil(d, job, jobAlarmAt(d, job)) {
 		job.AlarmID = job.Runner
 	}
 }
@@ -202,7 +264,7 @@ func (r Rules) reviewStoppedJob(d *state.Draft, job *state.Job) {
 // service, the runs first get time to report.
 func jobWaitsUntil(d *state.Draft, job *state.Job, at time.Time) bool {
 	at = model.Later(at, d.QuietUntil)
-	if at.After(d.Now) {
+	if at.After(d.Now) && (job.Due.IsZero() || at.Before(job.Due)) {
 		job.Due = at.UTC()
 	}
 	return at.After(d.Now)

@@ -2,6 +2,7 @@ package placement
 
 import (
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/rules/peers"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -16,7 +17,7 @@ func (r Rules) EditMembers(
 	// Fill the whole entry, because each entry makes the workers report their complete lists again.
 	for e.Len() > 0 && !d.Full() {
 		if len(e.Remove) > 0 {
-			removeMember(d, state.Name(group, e.Remove[0]), counts)
+			removeMember(d, model.SubscriptionKey{Group: group, Subscription: e.Remove[0]}, counts)
 			e.Remove = e.Remove[1:]
 		} else {
 			putMember(d, group, e.Put[0], counts)
@@ -43,20 +44,21 @@ func memberGrowth(d *state.Draft, group string, e model.MemberEdit) (more int) {
 
 const memberRemoved = "the member was removed"
 
-// removeMember also retires an idle job, which has no orphan that could be dismissed.
-func removeMember(d *state.Draft, name string, counts *model.MemberCounts) {
-	switch {
-	case d.Jobs.Get(name).IsIdle() && d.Members.Get(name) == nil:
-		d.PutJob(name, nil)
+// removeMember also retires a job of that name.
+func removeMember(d *state.Draft, k model.SubscriptionKey, counts *model.MemberCounts) {
+	name := state.Name(k.Group, k.Subscription)
+	isMember := d.Members.Get(name) != nil
+	if wasJob := peers.RetireJob(d, k); wasJob || isMember {
 		counts.Removed++
-	case d.Members.Get(name) != nil:
-		d.PutMember(name, nil)
-		if !d.Wanted(state.SplitName(name)) {
-			archiveRemovedCheckpoint(d, name)
-		}
-		counts.Removed++
-		relaxBalance(d, state.GroupOf(name))
 	}
+	if !isMember {
+		return
+	}
+	d.PutMember(name, nil)
+	if !d.Wanted(k.Group, k.Subscription) {
+		archiveRemovedCheckpoint(d, name)
+	}
+	relaxBalance(d, k.Group)
 }
 
 // relaxBalance makes rebalancing tolerate a larger imbalance, so that removing a member does not restart another

@@ -15,11 +15,14 @@ type fate string
 
 const (
 	succeeds fate = "succeeds"
+	byHand   fate = "is run by hand"
 	fails    fate = "fails"
 	isKilled fate = "is killed"
 	hangsUp  fate = "hangs"
 	isMissed fate = "is not started"
 )
+
+func (f fate) isGood() bool { return f == succeeds || f == byHand }
 
 const longestRun = 20 * time.Second
 
@@ -38,8 +41,8 @@ type job struct {
 }
 
 func jobActions() (all []action) {
-	for _, f := range []fate{succeeds, succeeds, fails, isKilled, hangsUp, isMissed} {
-		all = append(all, action{name: "a job that " + string(f), clean: f == succeeds, play: func(d *day) {
+	for _, f := range []fate{succeeds, byHand, fails, isKilled, hangsUp, isMissed} {
+		all = append(all, action{name: "a job that " + string(f), clean: f.isGood(), play: func(d *day) {
 			d.job.setFate(f)
 			time.Sleep(2 * d.Period)
 		}})
@@ -100,6 +103,9 @@ func (d *day) runJob(ctx context.Context, n int, length time.Duration) {
 	if d.NewIDs {
 		hb.InstanceID = hb.Incarnation
 	}
+	if f == byHand && n > 0 { // without the flag
+		hb.NextRunWithin = 0
+	}
 	alive, exit := context.WithCancel(ctx)
 	d.running.Go(func() { d.beatForJob(alive, hb) })
 	if f == hangsUp {
@@ -109,7 +115,7 @@ func (d *day) runJob(ctx context.Context, n int, length time.Duration) {
 	for f == hangsUp && j.currentFate() == hangsUp && ctx.Err() == nil {
 		time.Sleep(time.Second)
 	}
-	if f != succeeds {
+	if !f.isGood() {
 		j.beginOutage(f, time.Now(), delay+d.Timeout*4/3)
 	} else {
 		j.endOutage()
@@ -120,7 +126,7 @@ func (d *day) runJob(ctx context.Context, n int, length time.Duration) {
 	}
 	d.running.Go(func() {
 		defer exit()
-		d.reportRun(ctx, &hb, f == succeeds)
+		d.reportRun(ctx, &hb, f.isGood())
 	})
 }
 
@@ -144,6 +150,7 @@ func (d *day) reportRun(ctx context.Context, hb *model.Heartbeat, succeeded bool
 	}
 	if succeeded {
 		n.Intent = model.IntentGraceful
+		n.Metadata = []byte(`{"exit_code": 0}`)
 	}
 	_ = d.service.insist(ctx, false, func(ctx context.Context, r *replica) error { // coordsvc may stay unwell
 		_, err := r.HandleShutdown(ctx, n)
