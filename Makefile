@@ -145,6 +145,7 @@ sim: # The simulation from 10,000 seeds; SIM_START=N SIM_SEEDS=1 for one again
 .PHONY: teams
 teams: # 500 random teams in virtual time; TEAM_START=N TEAM_SEEDS=1 for one again
 	cd test/sim/teams && TEAM_SEEDS=$${TEAM_SEEDS:-500} $(GO) test -timeout 0
+	SIM_START=$${TEAM_START:-1} SIM_SEEDS=$$((2 * $${TEAM_SEEDS:-500})) $(GO) test -timeout 0 -run RandomBadDeploys ./test/sim
 
 .PHONY: crash
 crash: # kill -9 at 200 random instants under load, and of 100 leaders each on Consul and PostgreSQL

@@ -5517,6 +5517,7 @@ components:
           format: double
           description: The longest time for which two watched workers ran one subscription. Absent for none, and for shared subscriptions.
         crashes: {type: integer, minimum: 0, description: 'How many processes of the new version crashed. Absent for a rollout from before coordsvc counted them.'}
+        failed_runs: {type: integer, minimum: 0, description: 'How many runs of placed work failed on the new version, during the rollout or in the hour after it. Absent for none.'}
         reason: {type: string, description: "For watched work, why the rollout ended without being complete, as text for people."}
         summary: {type: string, description: 'The verdict as a sentence for people.'}
         first_drain_at:

@@ -2504,6 +2504,9 @@ type RolloutRecord struct {
 	// EndedAt Null while it lasts.
 	EndedAt *time.Time `json:"ended_at"`
 
+	// FailedRuns How many runs of placed work failed on the new version, during the rollout or in the hour after it. Absent for none.
+	FailedRuns *int `json:"failed_runs,omitempty"`
+
 	// FirstDrainAt For watched work whose old workers drained before `began_at`, the start of the first drain whose work the
 	// new version took over. The rollout's duration then counts from this time.
 	FirstDrainAt *time.Time `json:"first_drain_at,omitempty"`

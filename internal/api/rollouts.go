@@ -66,6 +66,7 @@ func rolloutRecord(r query.RolloutRecord) apigen.RolloutRecord {
 		Verdict: string(r.Verdict), Moves: r.Moves, LongestGapSeconds: r.LongestGap.Seconds(),
 		Reason: orNull(r.Left), Summary: orNull(r.String()), FirstDrainAt: timeOrNull(r.FirstDrainAt),
 		Uncertain: orNull(r.Uncertain), LongestOverlapSeconds: orNull(r.LongestOverlap.Seconds()),
+		FailedRuns: orNull(r.Log.Failures),
 	}
 	if len(r.Log.Samples) > 0 { // a rollout from an older version has no log
 		out.Crashes = &r.Log.CrashCount

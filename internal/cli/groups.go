@@ -194,6 +194,9 @@ func rolloutNote(r *rest.RolloutRecord) string {
 	} else if r.Reason != nil {
 		notes = append(notes, *r.Reason)
 	}
+	if r.FailedRuns != nil {
+		notes = append(notes, "failed runs: "+strconv.Itoa(*r.FailedRuns))
+	}
 	if r.LongestOverlapSeconds != nil {
 		notes = append(notes, "work ran twice for up to "+lengthText(*r.LongestOverlapSeconds))
 	}

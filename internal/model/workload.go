@@ -51,6 +51,11 @@ func DefaultWorkload(group string) Workload {
 // ScalesToZero reports whether the group may be left without any work.
 func (w Workload) ScalesToZero() bool { return w.MinWorkers != nil && *w.MinWorkers == 0 }
 
+// IsRest reports whether a time without a worker was long enough to count as scaling to zero.
+func (w Workload) IsRest(gap time.Duration) bool {
+	return w.ScalesToZero() && w.DismissAfter > 0 && gap > w.DismissAfter
+}
+
 // Phase is the stage of a subscription's ownership: free, starting, serving or stopping.
 type Phase string
 

@@ -91,9 +91,12 @@ func judgePlaced(v *state.State, r *state.Rollout, log *state.RolloutLog, now ti
 	hasWorkers := v.Peers.AnyOnNewVersion(r) ||
 		!r.Unlabelled() && slices.Contains(take(v.Peers.Versions(r.Group), maxSampled), r.Version)
 	isRecent := func(crash state.Crash) bool { return now.Sub(crash.EndedAt) < state.SteadyAfter }
+	timeLeft := describeLasting(v, r, now)
 	switch {
 	case v.Placements.AnyVersionFailures(r, failures.Failing):
-		return is(model.VerdictFailing, model.OutlookFailing, "is failing")
+		failing := is(model.VerdictFailing, model.OutlookFailing, "is failing")
+		failing.Detail = placement.DescribeFailures(v, r)
+		return failing
 	case v.Placements.AnyVersionFailures(r, failures.Pausing):
 		return is(model.VerdictPaused, model.OutlookPaused, "is paused, because runs fail on the new version")
 	case slices.ContainsFunc(log.Crashes, isRecent):
@@ -104,9 +107,9 @@ func judgePlaced(v *state.State, r *state.Rollout, log *state.RolloutLog, now ti
 		return is(model.VerdictProgressing, model.OutlookErring, "has failed runs, which will be tried again")
 	case notify.HasAlarm(v, r.Group):
 		return is(model.VerdictProgressing, model.OutlookTroubled, "goes on, but the group needs attention")
-	case describeLasting(v, r, now) != "":
+	case timeLeft != "":
 		lasting := is(model.VerdictProgressing, model.OutlookWell, "is going well")
-		lasting.Detail = "waiting for " + describeLasting(v, r, now)
+		lasting.Detail = "waiting for " + timeLeft
 		return lasting
 	case now.Sub(lastChange(r, log)) > peers.OnHoldAfter && v.Peers.CountWithStatus(r.Group, model.StatusDraining) == 0:
 		onHold := is(model.VerdictProgressing, model.OutlookOnHold, "is on hold")

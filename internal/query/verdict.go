@@ -129,15 +129,10 @@ func (rd *Reader) baseReport(v *state.State, group, version string, now time.Tim
 		report.WaitingFor = peers.WhyNotComplete(v, group, judged.Name, now, rd.lastHeardFunc(now))
 	case len(judged.Failing) > 0:
 		report.Verdict = model.VerdictFailing
-	case report.hasReplacedAll(v, group) && isSettled(v, group, judged, now):
+	case report.hasReplacedAll(v, group) && isSettled(v, group, judged, rd.lastHeardFunc(now)):
 		report.Verdict = model.VerdictComplete
 	case peers.IsAtRest(v, group):
-		last := cmp.Or(v.Rollouts.Newest(group), &state.Rollout{})
-		report.Verdict = model.VerdictComplete
-		if last.Version != judged.Name || last.End != state.RolloutComplete {
-			report.Verdict = model.VerdictProgressing
-			report.Untested = last.Version != judged.Name
-		}
+		report.Judgement = judgeAtRest(v, group, judged.Name)
 	default:
 		report.Verdict = model.VerdictProgressing
 		if r := v.Rollouts.Current(group); r != nil && r.Version == judged.Name {
@@ -145,6 +140,18 @@ func (rd *Reader) baseReport(v *state.State, group, version string, now time.Tim
 		}
 	}
 	return report
+}
+
+// judgeAtRest returns the verdict on a version of placed work that has scaled to zero. A group's first version has no
+// rollout, so its last run must have ended in order.
+func judgeAtRest(v *state.State, group, version string) model.Judgement {
+	run, r := v.Runs.Last(group), v.Rollouts.Newest(group)
+	hasRollout := r != nil && r.Version == version
+	hasRun := run != nil && run.Version == version
+	if hasRollout && r.End == state.RolloutComplete || !hasRollout && hasRun && !run.End.Bad() {
+		return model.Judgement{Verdict: model.VerdictComplete}
+	}
+	return model.Judgement{Verdict: model.VerdictProgressing, Untested: !hasRollout && !hasRun}
 }
 
 // judged returns the version that the verdict is about, or an empty one if there is none.
@@ -175,7 +182,7 @@ func (r *RolloutReport) hasReplacedAll(v *state.State, group string) bool {
 
 // isSettled reports whether every subscription either works and has no failures on the judged version, or need not
 // work.
-func isSettled(v *state.State, group string, judged *VersionReport, now time.Time) bool {
+func isSettled(v *state.State, group string, judged *VersionReport, heard func(*state.Peer) time.Time) bool {
 	if r := v.Rollouts.Current(group); r != nil && r.Version == judged.Name && !r.Unlabelled() {
 		return false // the rules decide when a rollout is complete
 	}
@@ -186,8 +193,9 @@ func isSettled(v *state.State, group string, judged *VersionReport, now time.Tim
 	}
 	for _, x := range v.Placements.All(group) {
 		marked := x.VersionFailures != nil && x.VersionFailures.Version == judged.Name
+		owner := v.Peers.LookUp(group, x.Owner.ID)
 		works := x.IsWorking() && x.Preparation == nil && !x.Failing() && !marked &&
-			!now.Before(placement.WorkedAt(v, x, mustLast))
+			owner != nil && !heard(owner).Before(placement.WorkedAt(v, x, mustLast))
 		downBefore := !x.Owned() && x.Unserved && x.Streak == 0 && x.DownSince.Before(judged.Began)
 		if !works && !downBefore && !placement.IsExcused(v, x, newest) {
 			return false
@@ -212,8 +220,8 @@ func longestGap(v *state.State, x *state.Placement, since, now time.Time) (longe
 		if !run.Worked() {
 			continue
 		}
-		if run.LeavesGap() {
-			longest = max(longest, resumed.Sub(run.EndedAt))
+		if gap := resumed.Sub(run.EndedAt); run.LeavesGap() && !v.Workloads.Of(x.Group).IsRest(gap) {
+			longest = max(longest, gap)
 		}
 		if run.ReadyAt.Before(since) {
 			break

@@ -58,6 +58,10 @@ func TestFollowRollout_BeginsAndEnds(t *testing.T) {
 		"a crash, and an undo": {
 			func(c *crew) { surge(c); c.vanish("b"); c.joinAs("v1", "c", "s") }, []string{abandoned},
 		},
+		"an undo just before the crash": {
+			func(c *crew) { surge(c); c.wait(time.Second); c.joinAs("v1", "c", "s"); c.vanish("b") },
+			[]string{abandoned},
+		},
 		"an undo, and a crash": {
 			func(c *crew) { surge(c); c.joinAs("v2", "c", "s"); c.finish("c"); c.vanish("b") },
 			[]string{abandoned},

@@ -88,6 +88,17 @@ const (
 // Start returns the time from which the rollout's duration and its chart count.
 func (r *Rollout) Start() time.Time { return cmp.Or(r.FirstDrainAt, r.BeganAt) }
 
+// Reopened returns a copy of an ended rollout that goes on.
+func (r *Rollout) Reopened() *Rollout {
+	again := *r
+	again.End = ""
+	again.EndedAt = time.Time{}
+	again.Left = ""
+	again.ReplacedBy = ""
+	again.RolledBack = false
+	return &again
+}
+
 // ForFailureRules returns the fields that package failures needs, or the zero value if r is nil.
 func (r *Rollout) ForFailureRules() failures.Rollout {
 	if r == nil {
@@ -269,6 +280,15 @@ func (t *Peers) Versions(group string) iter.Seq[string] {
 func (t *Peers) AnyOnNewVersion(r *Rollout) bool {
 	_, found := t.Span(t.byAvailable, r.Group, r.Version).First(timeKey(r.Since))
 	return found
+}
+
+// AnyOldAfter reports whether a version that a rollout replaces has a worker that has started after a time, and can get
+// work.
+func (t *Peers) AnyOldAfter(r *Rollout, after time.Time) bool {
+	return slices.ContainsFunc(r.From, func(version string) bool {
+		_, found := t.Span(t.byAvailable, r.Group, version).First(timeKey(after.Add(time.Nanosecond)))
+		return found
+	})
 }
 
 // AnyOnOldVersion reports whether any worker of another version than the rollout's can get work.

@@ -150,6 +150,19 @@ func (t *Runs) Newest(group, sub string) iter.Seq[Run] {
 	}
 }
 
+// Last returns the run that has ended last in a group, or nil.
+func (t *Runs) Last(group string) *Run {
+	if name, found := t.Span(t.byGroup, group).Last("\xff"); found {
+		runs := t.Get(name).Runs
+		for i := range slices.Backward(runs) {
+			if runs[i].Group == group {
+				return &runs[i]
+			}
+		}
+	}
+	return nil
+}
+
 // Of returns the runs that Newest yields.
 func (t *Runs) Of(group, sub string) []Run { return slices.Collect(t.Newest(group, sub)) }
 

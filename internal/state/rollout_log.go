@@ -27,6 +27,8 @@ type RolloutLog struct {
 	// CrashCount counts the crashed processes of the new version, and Crashes has the newest of them.
 	CrashCount int     `json:"crash_count,omitempty"`
 	Crashes    []Crash `json:"crashes,omitempty"`
+	// Failures counts the runs of placed work that have failed on the new version, while their process lived on.
+	Failures int `json:"failures,omitempty"`
 	// Gaps has the subscriptions with the longest gaps, the longest first.
 	Gaps []WorkGap `json:"gaps,omitempty"`
 }
@@ -202,6 +204,13 @@ func (d *Draft) RecordCrash(r *Rollout, crash *Crash) {
 	l := d.NewestLog(r)
 	l.CrashCount++
 	l.Crashes = slices.Concat(l.Crashes[max(len(l.Crashes)+1-maxCrashes, 0):], []Crash{*crash})
+	d.editLog(r, &l)
+}
+
+// RecordFailure counts a failed run of the new version in a rollout's log.
+func (d *Draft) RecordFailure(r *Rollout) {
+	l := d.NewestLog(r)
+	l.Failures++
 	d.editLog(r, &l)
 }
 

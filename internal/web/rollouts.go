@@ -95,7 +95,7 @@ func (p *screen) rolloutSentence(r *query.RolloutRecord, now *query.Progress) no
 		pick(r.LongestGap > 0, textf("longest gap {}", rolloutDuration(r, r.LongestGap)), when(!r.Uncertain, "no gap")),
 		when(r.LongestOverlap > 0, textf("longest overlap {}", rolloutDuration(r, r.LongestOverlap))),
 		when(r.Uncertain, "times are uncertain, because coordsvc, its store or the bus was down"),
-		when(r.Log.CrashCount > 0 || !r.Outlook.HasBadRuns(),
+		when(r.Log.CrashCount+r.Log.Failures > 0 || !r.Outlook.HasBadRuns(),
 			crashesOf(r, pick(r.End == "", "no new worker has crashed", "no crash during the rollout"))),
 		when(r.End == "", span("late", overdue)),
 	))))
@@ -116,10 +116,11 @@ func remainingTime(rest time.Duration) node {
 	return textf("about {} left", durationText(time.Duration(math.Round(rest.Minutes()))*time.Minute))
 }
 
-// crashesOf renders a rollout's count of crashes. It is nil for a rollout that an older version recorded without one.
+// crashesOf renders a rollout's counts of crashes and failed runs. It is nil for a rollout that an older version
+// recorded without them.
 func crashesOf(r *query.RolloutRecord, none string) node {
-	return cmp.Or(span("late", plural(r.Log.CrashCount, "1 crash", "{} crashes")),
-		when(len(r.Log.Samples) > 0, none))
+	return cmp.Or(span("late", join(", ", nodes(plural(r.Log.CrashCount, "1 crash", "{} crashes"),
+		plural(r.Log.Failures, "1 failed run", "{} failed runs")))), when(len(r.Log.Samples) > 0, none))
 }
 
 // rolloutList renders a group's rollouts, the newest first.

@@ -2,6 +2,7 @@ package sim
 
 import (
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/assert"
@@ -80,5 +81,27 @@ func TestScenarioALostNodeFailsNoVersionAndRaisesNoAlarm(t *testing.T) {
 		}
 		f.checkServed()
 		assert.Empty(t, w.alarms)
+	})
+}
+
+func TestScenarioAPlacedGroupAtRestKeepsItsVerdict(t *testing.T) {
+	scalesToZero := func(w *model.Workload) {
+		w.Subscriptions = nil
+		w.MinWorkers = new(0)
+		w.DismissAfter = w.AlertAfter
+	}
+	synctest.Test(t, func(t *testing.T) {
+		f := newFleet(t, 1, 2, scalesToZero)
+		for _, version := range []string{"v1", "v2"} {
+			p := f.spawn(version, version)
+			p.canServe = []string{"s1", "s2"}
+			f.pass(20 * time.Second)
+			f.announce(p, false)
+			f.pass(10 * time.Minute)
+			assert.Equal(t, model.VerdictComplete, f.rollout(version).Verdict, version)
+			assert.Zero(t, f.rollout(version).LongestGap, version)
+			assert.True(t, f.rollout("v3").Untested, version)
+		}
+		f.end()
 	})
 }

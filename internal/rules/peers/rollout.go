@@ -231,15 +231,10 @@ func resumeAttempt(d *state.Draft, current, earlier *state.Rollout) *state.Rollo
 }
 
 func reopenRollout(d *state.Draft, ended *state.Rollout, movedAt time.Time) *state.Rollout {
-	again := *ended
-	again.End = ""
-	again.EndedAt = time.Time{}
-	again.Left = ""
-	again.ReplacedBy = ""
-	again.RolledBack = false
+	again := ended.Reopened()
 	again.MovedAt = movedAt
-	d.PutWatchedRollout(&again)
-	return &again
+	d.PutWatchedRollout(again)
+	return again
 }
 
 // recordExitInRollout adds a crash to the log of the group's rollout, or withdraws it if the process has come back. p

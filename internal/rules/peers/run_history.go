@@ -86,14 +86,13 @@ func findHandovers(s *state.State, group string, unstored []state.RunSet, since,
 			}
 		}
 	}
+	w := s.Workloads.Of(group)
 	for sub, recent := range bySub {
 		gap, stopped := longestGapBetween(recent.runs, since, now)
 		if row := s.Row(group, sub); row == state.RowWithoutWorker || row == state.RowUnserved {
 			gap = max(gap, now.Sub(stopped))
 		}
-		w := s.Workloads.Of(group)
-		scaledDown := w.ScalesToZero() && w.DismissAfter > 0 && gap > w.DismissAfter
-		if !scaledDown && s.Jobs.Of(group, sub) == nil { // a rest is no gap
+		if !w.IsRest(gap) && s.Jobs.Of(group, sub) == nil {
 			h.Gaps, _ = state.WithGap(h.Gaps, state.WorkGap{Subscription: sub, Length: gap})
 		}
 		h.LongestOverlap = max(h.LongestOverlap, longestOverlapOf(recent.spans, since))

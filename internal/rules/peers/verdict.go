@@ -114,6 +114,7 @@ func (j *rolloutJudge) verdict() model.Judgement {
 		is(model.OutlookFailing, "is failing", j.streak.Sentence())
 	case !j.FailingSince.IsZero():
 		result.Verdict = model.VerdictFailing
+		result.Dormant = true
 		is(model.OutlookFailing, "is failing", "its workers kept crashing, and no later one has lasted")
 	case j.isComplete():
 		result.Verdict = model.VerdictComplete
@@ -123,6 +124,8 @@ func (j *rolloutJudge) verdict() model.Judgement {
 		is(model.OutlookUndone, "has not run yet", "the group is at rest")
 	case !j.hasWorkers() && (!j.streak.IsOpen() || j.isRolledBack()):
 		is(model.OutlookUndone, "has no worker", "")
+	case j.streak != nil && j.s.Jobs.Of(j.Group, j.streak.Subscription) != nil:
+		is(model.OutlookCrashing, "has had a failed run, and no later run has succeeded", j.streak.Sentence())
 	case j.streak != nil:
 		is(model.OutlookCrashing, "has had a crash, and its workers have yet to run for a minute", j.streak.Sentence())
 	case j.now.Sub(j.crashedAt) < state.SteadyAfter:
@@ -256,14 +259,15 @@ func (j *rolloutJudge) describeProgress() string {
 	if p := j.s.Peers.AnyReplacement(j.Group); p != nil {
 		text += ", while the replacement " + p.ID + " still has work"
 	}
+	hasOthers := othersWork(j.s, j.Group, j.Version, time.Time{})
 	switch missing := j.s.Tally(j.Group).Missing(); {
 	case missing == 1:
 		return text + ", and 1 subscription without a worker"
 	case missing > 1:
 		return text + ", and " + spelling.WithCommas(missing) + " subscriptions without a worker"
-	case othersWork(j.s, j.Group, j.Version, time.Time{}) && j.now.Sub(j.MovedAt) >= OnHoldAfter:
+	case hasOthers && j.now.Sub(j.MovedAt) >= OnHoldAfter:
 		return text + "; waiting for the other versions to give up their work"
-	case othersWork(j.s, j.Group, j.Version, time.Time{}):
+	case hasOthers:
 		return text
 	}
 	if waitsFor := findObstacle(j.s, j.Group, j.Version, j.now); waitsFor != "" {

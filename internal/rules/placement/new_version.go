@@ -10,6 +10,7 @@ import (
 
 // judgeVersion decides whether the newest failed or crashed run counts against the new version of the group's rollout.
 func (o *placementUpdate) judgeVersion(untestedConfig bool) {
+	o.countFailure()
 	o.reopenIfProbationFails()
 	r := o.d.Rollouts.Current(o.Group)
 	// A config that has never worked says nothing about the version.
@@ -26,6 +27,14 @@ func (o *placementUpdate) judgeVersion(untestedConfig bool) {
 	}
 }
 
+// countFailure counts a failed run in the record of its version's rollout, also in the hour after that.
+func (o *placementUpdate) countFailure() {
+	r, bad := o.d.Rollouts.Newest(o.Group), &o.BadRuns[len(o.BadRuns)-1]
+	if r != nil && (r.End == "" || r.IsOnProbation(o.d.Now)) && bad.Failed && r.Includes(bad.Version, bad.StartedAt) {
+		o.d.RecordFailure(r)
+	}
+}
+
 // reopenIfProbationFails continues a complete rollout if all work keeps failing on its version. Quick failures point to
 // an outage instead, because the version has lasted.
 func (o *placementUpdate) reopenIfProbationFails() {
@@ -34,10 +43,7 @@ func (o *placementUpdate) reopenIfProbationFails() {
 		bad.Lasted < failures.MinHealthyRun || o.ExemptIn(last.ForFailureRules()) || o.d.Tally(o.Group).Working() > 0 {
 		return
 	}
-	again := *last
-	again.End = ""
-	again.EndedAt = time.Time{}
-	o.d.PutRollout(&again)
+	o.d.PutRollout(last.Reopened())
 }
 
 // recordOutage records an outage in the rollout, and queues the subscriptions whose recent failures it may explain. It

@@ -52,8 +52,9 @@ func applyFleetChangeToRollout(d *state.Draft, c state.FleetChange) {
 	case c.Drained():
 		r.UndoneAt = time.Time{}
 		r.MovedAt = d.Now.UTC()
-	// During a rollback, the worker will not be restarted.
-	case c.Lost() && r.OnNewVersion(c.Before) && r.UndoneAt.IsZero():
+	// During a rollback, the worker will not be restarted. The rollback's worker may start just before the last crash.
+	case c.Lost() && r.OnNewVersion(c.Before) && r.UndoneAt.IsZero() &&
+		!d.Peers.AnyOldAfter(&r, model.Later(c.Before.StartedAt, r.BeganAt)):
 		r.LostAt = d.Now.UTC()
 	case c.BecameAvailable() && r.OnNewVersion(c.After):
 		r.UndoneAt = time.Time{}
@@ -222,13 +223,27 @@ func endRolloutIfOver(d *state.Draft, group string) {
 func anyHasLasted(d *state.Draft, r *state.Rollout, passed func(time.Time) bool) bool {
 	isNeeded := false
 	for _, x := range d.Placements.All(r.Group) {
-		if x.IsWorking() && r.Includes(x.Run.Version, x.Run.StartedAt) &&
-			passed(WorkedAt(&d.State, x, MustLast(&d.State, r))) && !x.Failing() {
+		if x.IsWorking() && r.Includes(x.Run.Version, x.Run.StartedAt) && hasLasted(d, r, x, passed) && !x.Failing() {
 			return true
 		}
 		isNeeded = isNeeded || x.Pause == nil && (x.Owned() || x.Streak > 0)
 	}
 	return !isNeeded || r.Unlabelled()
+}
+
+// hasLasted reports whether a run has worked on the new version. That takes a later heartbeat, because an owner that
+// has crashed may count as healthy until its timeout.
+func hasLasted(d *state.Draft, r *state.Rollout, x *state.Placement, passed func(time.Time) bool) bool {
+	at := WorkedAt(&d.State, x, MustLast(&d.State, r))
+	owner := d.Peers.LookUp(x.Group, x.Owner.ID)
+	if !passed(at) {
+		return false
+	}
+	if owner != nil && d.LastHeard(owner).Before(at) {
+		d.EnqueueGroupAt(x.Group, d.Now.Add(time.Second)) // an unchanged heartbeat runs no rule
+		return false
+	}
+	return true
 }
 
 // hasScaledToZero reports whether the workers of a rollout's new version were the last to leave, and did so in order.
@@ -253,7 +268,7 @@ func allWorkOnNew(d *state.Draft, r *state.Rollout, passed func(time.Time) bool)
 	for name, x := range d.Placements.From(from, r.Group) {
 		onNew := x.IsWorking() && r.Includes(x.Run.Version, x.Run.StartedAt) && x.VersionFailures == nil
 		needed := d.AnyOffer(x.Group, x.Subscription) && !IsExcused(&d.State, x, r)
-		if needed && (!onNew || !passed(WorkedAt(&d.State, x, MustLast(&d.State, r)))) {
+		if needed && (!onNew || !hasLasted(d, r, x, passed)) {
 			d.SetRolloutCursor(r.Group, name)
 			return false
 		}
@@ -322,10 +337,10 @@ func (o *placementUpdate) countGap() {
 		if !run.Worked() {
 			continue
 		}
-		if !run.LeavesGap() {
+		gap := o.d.Now.Sub(run.EndedAt)
+		if !run.LeavesGap() || o.workload.IsRest(gap) {
 			return
 		}
-		gap := o.d.Now.Sub(run.EndedAt)
 		o.d.RecordGap(old, state.WorkGap{Subscription: o.Subscription, Length: gap})
 		r.LongestGap = max(r.LongestGap, gap)
 		return

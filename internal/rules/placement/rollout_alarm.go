@@ -21,7 +21,7 @@ func updateRolloutAlarm(d *state.Draft, group string) {
 		d.Emit(model.EventRolloutFailing, model.EventData{
 			Group: group, Version: r.Version, Subscriptions: d.Placements.FailingIn(&r),
 		})
-		d.EmitVerdict(&r, model.VerdictFailing, "")
+		d.EmitVerdict(&r, model.VerdictFailing, DescribeFailures(&d.State, &r))
 	}
 }
 
@@ -34,4 +34,13 @@ func endRolloutAlarm(d *state.Draft, group, reason string) {
 		// Their retries of the new version were postponed while it was failing.
 		enqueueFailedOnNewVersion(d, &r, time.Time{})
 	}
+}
+
+// DescribeFailures names the subscription that has failed worst on the version of a failing rollout.
+func DescribeFailures(s *state.State, r *state.Rollout) string {
+	names := s.Placements.FailingIn(r)
+	if len(names) == 1 {
+		return names[0] + " keeps failing on it"
+	}
+	return names[0] + " and other subscriptions keep failing on it"
 }
