@@ -520,6 +520,32 @@ paths:
         '429': {$ref: '#/components/responses/Limited'}
         '500': {$ref: '#/components/responses/Internal'}
         '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/workloads:
+    get:
+      tags: [workloads]
+      operationId: listWorkloads
+      x-coordsvc-scopes: [viewer]
+      x-coordsvc-binding: {covers: group, narrows: true}
+      summary: List the groups that have a workload
+      parameters:
+        - {$ref: '#/components/parameters/Limit'}
+        - {$ref: '#/components/parameters/Cursor'}
+      responses:
+        '200':
+          description: A page of workloads, sorted by their groups.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/WorkloadList'}
+              examples:
+                page:
+                  value: {items: [{group: orders, source: shop}], next_cursor: null, total: 1}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '422': {$ref: '#/components/responses/Invalid'}
+        '429': {$ref: '#/components/responses/Limited'}
+        '500': {$ref: '#/components/responses/Internal'}
+        '503': {$ref: '#/components/responses/Unavailable'}
   /v1/workloads/{group}:
     parameters:
       - {$ref: '#/components/parameters/GroupPath'}
@@ -3787,7 +3813,71 @@ paths:
         '503': {$ref: '#/components/responses/Unavailable'}
   /v1/webhooks/{id}:
     parameters:
-      - {$ref: '#/components/parameters/IDPath'}
+      - {$ref: '#/components/parameters/WebhookPath'}
+    put:
+      tags: [webhooks]
+      operationId: putWebhook
+      x-coordsvc-scopes: [admin]
+      x-coordsvc-binding: {covers: group, narrows: true}
+      x-coordsvc-audit: webhook.put
+      summary: Register or replace a webhook by its name
+      description: |
+        Put the name in the path. If you have no webhook of that name, this registers one. Otherwise it replaces that
+        webhook's settings, so an omitted setting returns to its default. The webhook keeps its id and its queue, and
+        also its `secret` and its `source` unless you send them. After a new secret, the old one signs for another day.
+
+        Each team, and the service's admin, have their own names. You cannot change a webhook's format, or replace a
+        webhook that has another source.
+      parameters:
+        - name: dry_run
+          in: query
+          description: Store nothing, and say what would change.
+          schema: {type: boolean}
+          example: true
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/WebhookRequest'}
+            examples:
+              chat:
+                value: {url: 'http://127.0.0.1:9000/chat', format: slack, groups: [example]}
+      responses:
+        '200':
+          description: The webhook, and what has changed.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/WebhookChange'}
+              examples:
+                changed:
+                  value:
+                    created: false
+                    changes: [{field: url}, {field: groups, from: orders, to: 'orders,billing'}]
+                    webhook:
+                      id: whk_01J3T12QFZ
+                      name: chat
+                      url: https://hooks.slack.com/[redacted]
+                      format: slack
+                      event_types: ['subscription.*']
+                      groups: [orders, billing]
+                      headers: {}
+                      description: ''
+                      enabled: true
+                      disabled_reason: null
+                      disabled_at: null
+                      created_at: '2026-07-27T12:00:00Z'
+                      updated_at: '2026-07-28T09:00:00Z'
+                      old_secret_expires_at: null
+                      counts: {pending: 0, delivered: 12, dead: 0, failing_since: null, next_attempt_at: null}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        '415': {$ref: '#/components/responses/UnsupportedMediaType'}
+        '422': {$ref: '#/components/responses/Invalid'}
+        '429': {$ref: '#/components/responses/Limited'}
+        '500': {$ref: '#/components/responses/Internal'}
+        '503': {$ref: '#/components/responses/Unavailable'}
     get:
       tags: [webhooks]
       operationId: getWebhook
@@ -3806,6 +3896,7 @@ paths:
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
         '404': {$ref: '#/components/responses/NotFound'}
+        '422': {$ref: '#/components/responses/Invalid'}
         '429': {$ref: '#/components/responses/Limited'}
         '500': {$ref: '#/components/responses/Internal'}
         '503': {$ref: '#/components/responses/Unavailable'}
@@ -3861,12 +3952,13 @@ paths:
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
         '404': {$ref: '#/components/responses/NotFound'}
+        '422': {$ref: '#/components/responses/Invalid'}
         '429': {$ref: '#/components/responses/Limited'}
         '500': {$ref: '#/components/responses/Internal'}
         '503': {$ref: '#/components/responses/Unavailable'}
   /v1/webhooks/{id}/test:
     parameters:
-      - {$ref: '#/components/parameters/IDPath'}
+      - {$ref: '#/components/parameters/WebhookPath'}
     post:
       tags: [webhooks]
       operationId: testWebhook
@@ -3891,12 +3983,13 @@ paths:
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
         '404': {$ref: '#/components/responses/NotFound'}
+        '422': {$ref: '#/components/responses/Invalid'}
         '429': {$ref: '#/components/responses/Limited'}
         '500': {$ref: '#/components/responses/Internal'}
         '503': {$ref: '#/components/responses/Unavailable'}
   /v1/webhooks/{id}/rotate-secret:
     parameters:
-      - {$ref: '#/components/parameters/IDPath'}
+      - {$ref: '#/components/parameters/WebhookPath'}
     post:
       tags: [webhooks]
       operationId: rotateWebhookSecret
@@ -3950,7 +4043,7 @@ paths:
         '503': {$ref: '#/components/responses/Unavailable'}
   /v1/webhooks/{id}/deliveries:
     parameters:
-      - {$ref: '#/components/parameters/IDPath'}
+      - {$ref: '#/components/parameters/WebhookPath'}
     get:
       tags: [webhooks]
       operationId: listDeliveries
@@ -4258,6 +4351,13 @@ components:
       description: The record's id from its list, percent-encoded.
       schema: {type: string, minLength: 1}
       example: orp_9f2c
+    WebhookPath:
+      name: id
+      in: path
+      required: true
+      description: The webhook's id or its name.
+      schema: {type: string, minLength: 1}
+      example: chat
     ElectionPath:
       name: name
       in: path
@@ -5343,6 +5443,12 @@ components:
           description: >-
             A template for the link from each run to its logs. It may have `{group}`, `{subscription}`, `{instance_id}`
             and `{version}`. `{from}` and `{to}` are times in RFC 3339, and `{from_ms}` and `{to_ms}` Unix milliseconds.
+        source:
+          type: string
+          maxLength: 255
+          description: >-
+            The set of files that the workload comes from, for `coordsvc apply --prune`. If it is absent, the workload
+            keeps its source. An empty string removes it.
         if_updated_at:
           type: string
           maxLength: 64
@@ -5375,6 +5481,8 @@ components:
         place: {type: boolean}
         when_cut_off: {$ref: '#/components/schemas/WhenCutOff'}
         logs_url: {type: string}
+        source: {type: string, description: 'The set of files that it comes from. Absent for none.'}
+        watched: {type: boolean, description: "True if the group's workers choose their own work. Otherwise absent."}
         updated_at: {type: string, format: date-time, nullable: true, description: 'Null if the group declares nothing.'}
         health: {$ref: '#/components/schemas/GroupHealth'}
         counts: {$ref: '#/components/schemas/WorkloadCounts'}
@@ -5573,6 +5681,22 @@ components:
         missing: {type: integer, minimum: 0, description: 'Declared subscriptions that are neither served nor paused.'}
         unserved: {type: integer, minimum: 0, description: 'Missing subscriptions for which the service emitted `subscription.unserved`.'}
         paused: {type: integer, minimum: 0, description: 'Subscriptions that an operator has paused.'}
+    WorkloadList:
+      type: object
+      required: [items, next_cursor, total]
+      properties:
+        items:
+          type: array
+          description: The workloads of this page.
+          items: {$ref: '#/components/schemas/ListedWorkload'}
+        next_cursor: {type: string, nullable: true, description: 'Pass it as `cursor` for the next page; null on the last.'}
+        total: {type: integer, minimum: 0, description: 'How many groups have a workload.'}
+    ListedWorkload:
+      type: object
+      required: [group]
+      properties:
+        group: {type: string}
+        source: {type: string, description: 'The set of files that it comes from. Absent for none.'}
     WorkloadChanges:
       type: object
       required: [added, removed, moves]
@@ -6900,10 +7024,30 @@ components:
           additionalProperties: {type: string, maxLength: 4096}
           description: Sent with every attempt; for the endpoint's own authentication.
         description: {type: string, nullable: true, maxLength: 1024, description: 'A note for people.'}
+        source: {type: string, nullable: true, maxLength: 255, description: 'The set of files that it comes from, for `coordsvc apply --prune`.'}
+    WebhookChange:
+      type: object
+      required: [webhook, created, changes]
+      properties:
+        webhook: {$ref: '#/components/schemas/Webhook'}
+        created: {type: boolean, description: 'True if the webhook is new. Unless this is a dry run, it then has its `secret`.'}
+        changes:
+          type: array
+          description: The fields of an existing webhook that have changed.
+          items: {$ref: '#/components/schemas/FieldChange'}
+    FieldChange:
+      type: object
+      required: [field]
+      properties:
+        field: {type: string, description: "The field's key in the request."}
+        from: {type: string, description: 'The old value, as text for people. Absent if it is empty, or may hold a secret.'}
+        to: {type: string, description: 'The new value, likewise.'}
     WebhookPatch:
       type: object
       description: If you send a URL or header value back as it was shown, the stored value stays.
       properties:
+        name: {type: string, nullable: true, maxLength: 63, description: 'Letters, digits, `-`, `_` and `.`. An empty string removes the name.'}
+        source: {type: string, nullable: true, maxLength: 255, description: 'The set of files that it comes from, or an empty string for none.'}
         url: {type: string, nullable: true, minLength: 1, maxLength: 2048, description: 'http or https.'}
         format: {type: string, nullable: true, maxLength: 32, description: "The format cannot be changed, so this must be absent or the current one."}
         routing_key: {type: string, nullable: true, maxLength: 32, description: 'With `pagerduty`, a new integration key.'}
@@ -6956,6 +7100,8 @@ components:
       required: [id, url, event_types, groups, headers, description, enabled, disabled_reason, disabled_at, created_at, updated_at, old_secret_expires_at, counts]
       properties:
         id: {type: string, description: 'The webhook''s id.'}
+        name: {type: string, description: 'You can use it in place of the id. Absent for none.'}
+        source: {type: string, description: 'The set of files that it comes from. Absent for none.'}
         url: {type: string, description: 'The endpoint''s URL. Only its host is shown, unless you may edit the webhook and it has no format. A password is never shown.'}
         format: {type: string, nullable: true, description: '`slack`, `teams`, `pagerduty`, `template` or `ping`. Without one, it receives the events. More may be added.'}
         template: {type: string, description: 'The body of the format `template`. Only an admin sees it.'}

@@ -37,7 +37,7 @@ func TestPut_EveryFieldOfTheContractMakesARoundTrip(t *testing.T) {
 	t.Parallel()
 	puts := 0
 	for template, item := range readContract(t).doc.Paths.Map() {
-		if item.Put == nil {
+		if item.Put == nil || item.Put.OperationID == "putWebhook" { // a webhook's secrets cannot be read back
 			continue
 		}
 		puts++

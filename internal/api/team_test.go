@@ -104,6 +104,32 @@ func TestCreateWebhook_ATeamReachesOnlyWhatItHasRegistered(t *testing.T) {
 	assert.Equal(t, 1, g.listAs(team, "/v1/audit?action=webhook.create").Total)
 }
 
+func TestPutWebhook_ANameIsUniqueForItsOwner(t *testing.T) {
+	t.Parallel()
+	g := startGuarded(t)
+	const chat = "/v1/webhooks/chat"
+	put := func(caller []string) (change apigen.WebhookChange) {
+		g.want(http.StatusOK, http.MethodPut, chat, fields{"url": "http://127.0.0.1:9/"}, caller...).decode(t, &change)
+		return change
+	}
+	admin := func(groups ...string) []string { return bearer(g.token(auth.Admin, groups, nil)) }
+	ofA, ofB := put(admin("a")), put(admin("b"))
+	assert.True(t, ofA.Created && ofB.Created)
+	g.want(http.StatusUnprocessableEntity, http.MethodDelete, chat, nil, admin()...) // two teams have that name
+	ofBoss := put(admin())
+	assert.True(t, ofBoss.Created)
+
+	for id, caller := range map[string][]string{ofA.Webhook.ID: admin("a"), ofBoss.Webhook.ID: admin()} {
+		again := put(caller) // with another token of the same owner
+		assert.Equal(t, id, again.Webhook.ID)
+		assert.Empty(t, again.Changes)
+		assert.Nil(t, again.Webhook.Secret)
+	}
+	g.want(http.StatusNotFound, http.MethodDelete, chat, nil, admin("c")...)
+	g.want(http.StatusNoContent, http.MethodDelete, chat, nil, admin("a")...)
+	assert.False(t, put(admin("b")).Created)
+}
+
 func TestMay_TheScopeMembersEditsMembersAndNothingElse(t *testing.T) {
 	t.Parallel()
 	g := startGuarded(t)

@@ -38,6 +38,7 @@ func TestTourOfEveryOperation(t *testing.T) {
 	tourSilences(h)
 	tourElections(h)
 	tourWebhooks(h)
+	tourSources(h)
 	tourReads(h, orphanID, claimID)
 	tourWorkloads(h)
 	tourWatchedGroup(h)
@@ -54,6 +55,25 @@ func TestTourOfEveryOperation(t *testing.T) {
 			assert.True(t, h.contract.answered[op.OperationID], "%s was not shown to work", op.OperationID)
 		}
 	}
+}
+
+func tourSources(h *harness) {
+	const hook, workload = "/v1/webhooks/chat", "/v1/workloads/from-files"
+	chat := func(source, format string) fields {
+		return fields{"url": "http://127.0.0.1:9/", "format": format, "source": source, "groups": []string{"none"}}
+	}
+	h.want(200, "PUT", hook, chat("shop", "slack"))
+	assert.Contains(h.t, string(h.want(422, "PUT", hook, chat("shop", "teams")).body), "cannot be changed")
+	assert.Contains(h.t, string(h.want(422, "PUT", hook, chat("other", "slack")).body), "belongs to the source")
+	h.want(422, "PUT", "/v1/webhooks/wh_1", chat("shop", "slack"))
+	h.want(204, "DELETE", hook, nil)
+
+	h.want(200, "PUT", workload, fields{"subscriptions": []string{}, "source": "shop"})
+	h.want(200, "PUT", workload, fields{"subscriptions": []string{}}) // it keeps its source
+	var list apigen.WorkloadList
+	h.want(200, "GET", "/v1/workloads", nil).decode(h.t, &list)
+	assert.Contains(h.t, list.Items, apigen.ListedWorkload{Group: "from-files", Source: new("shop")})
+	h.want(204, "DELETE", workload, nil)
 }
 
 func tourLifelines(h *harness) {

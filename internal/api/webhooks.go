@@ -16,8 +16,15 @@ func (h *handlers) webhooks(ctx context.Context) *webhook.Webhooks {
 func (h *handlers) CreateWebhook(
 	ctx context.Context, r apigen.CreateWebhookRequestObject,
 ) (apigen.CreateWebhookResponseObject, error) {
-	b := r.Body
-	made, err := h.webhooks(ctx).Create(ctx, webhook.Registration{
+	made, err := h.webhooks(ctx).Create(ctx, registration(r.Body))
+	return apigen.CreateWebhook201JSONResponse{
+		Body:    h.webhookResponse(ctx, made),
+		Headers: apigen.CreateWebhook201ResponseHeaders{Location: h.location("/v1/webhooks", made.ID)},
+	}, err
+}
+
+func registration(b *apigen.WebhookRequest) webhook.Registration {
+	return webhook.Registration{
 		URL:         b.URL,
 		EventTypes:  wire.Value(b.EventTypes),
 		Groups:      wire.Value(b.Groups),
@@ -30,10 +37,19 @@ func (h *handlers) CreateWebhook(
 		RemindEvery: wire.Duration(wire.Value(b.RemindEverySeconds)),
 		Concurrency: wire.Value(b.Concurrency),
 		Disabled:    b.Enabled != nil && !*b.Enabled,
-	})
-	return apigen.CreateWebhook201JSONResponse{
-		Body:    h.webhookResponse(ctx, made),
-		Headers: apigen.CreateWebhook201ResponseHeaders{Location: h.location("/v1/webhooks", made.ID)},
+		Source:      wire.Value(b.Source),
+	}
+}
+
+func (h *handlers) PutWebhook(
+	ctx context.Context, r apigen.PutWebhookRequestObject,
+) (apigen.PutWebhookResponseObject, error) {
+	change, err := h.webhooks(ctx).Put(ctx, r.ID, registration(r.Body), wire.Value(r.Params.DryRun))
+	return apigen.PutWebhook200JSONResponse{
+		Webhook: h.webhookResponse(ctx, change.Webhook), Created: change.Created,
+		Changes: mapSlice(change.Fields, func(c webhook.FieldChange) apigen.FieldChange {
+			return apigen.FieldChange{Field: c.Field, From: orNull(c.From), To: orNull(c.To)}
+		}),
 	}, err
 }
 
@@ -62,6 +78,7 @@ func (h *handlers) UpdateWebhook(
 		URL: b.URL, EventTypes: b.EventTypes, Groups: b.Groups, Headers: b.Headers, Description: b.Description,
 		Enabled: b.Enabled, Format: b.Format, RoutingKey: b.RoutingKey, Template: b.Template,
 		RemindEvery: optional(b.RemindEverySeconds, wire.Duration), Concurrency: b.Concurrency,
+		Name: b.Name, Source: b.Source,
 	})
 	return apigen.UpdateWebhook200JSONResponse(h.webhookResponse(ctx, w)), err
 }
@@ -111,6 +128,8 @@ func (h *handlers) webhookResponse(ctx context.Context, w webhook.Webhook) apige
 	}
 	return apigen.Webhook{
 		ID:                 w.ID,
+		Name:               orNull(w.Name),
+		Source:             orNull(w.Source),
 		URL:                w.URL,
 		Format:             orNull(w.Format),
 		Template:           orNull(w.Template),

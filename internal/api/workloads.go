@@ -3,9 +3,11 @@ package api
 import (
 	"cmp"
 	"context"
+	"strings"
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/api/apigen"
+	"github.com/coordsvc/coordsvc/internal/auth"
 	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/model/wire"
@@ -22,7 +24,7 @@ func (h *handlers) PutWorkload(
 	var wrong wire.Fields
 	wrong.Require("/subscriptions", b.Subscriptions != nil)
 	readSettings(*b, &w, &wrong)
-	opts := coordinator.DeclareOptions{DryRun: wire.Value(r.Params.DryRun)}
+	opts := coordinator.DeclareOptions{DryRun: wire.Value(r.Params.DryRun), SetsSource: b.Source != nil}
 	if text := b.IfUpdatedAt; text != nil {
 		opts.IfUpdatedAt = new(time.Time)
 		if *text != "" && opts.IfUpdatedAt.UnmarshalText([]byte(*text)) != nil {
@@ -33,6 +35,7 @@ func (h *handlers) PutWorkload(
 		return nil, err
 	}
 	w.Subscriptions = b.Subscriptions
+	w.Source = strings.TrimSpace(wire.Value(b.Source))
 	change, err := h.service.Declare(ctx, w, opts)
 	out := workload(&change.Workload)
 	out.Changes = &apigen.WorkloadChanges{
@@ -42,6 +45,18 @@ func (h *handlers) PutWorkload(
 		}),
 	}
 	return apigen.PutWorkload200JSONResponse(out), err
+}
+
+func (h *handlers) ListWorkloads(
+	ctx context.Context, r apigen.ListWorkloadsRequestObject,
+) (apigen.ListWorkloadsResponseObject, error) {
+	list, err := h.reader.Workloads(auth.TeamOf(ctx), page(r.Params.Limit, r.Params.Cursor))
+	show := func(w *state.Workload) apigen.ListedWorkload {
+		return apigen.ListedWorkload{Group: w.Group, Source: orNull(w.Source)}
+	}
+	return apigen.ListWorkloads200JSONResponse{
+		Items: mapSlice(list.Items, show), NextCursor: orNull(list.NextCursor), Total: list.Total,
+	}, err
 }
 
 func (h *handlers) GetWorkload(
@@ -88,7 +103,8 @@ func workload(w *query.Workload) apigen.Workload {
 	return withSettings(apigen.Workload{
 		Warnings: warnings, Group: w.Group, Subscriptions: orEmpty(w.Subscriptions),
 		UpdatedAt: timeOrNull(w.UpdatedAt), Counts: workloadCounts(w.Counts),
-		Capacity: capacity(w.Capacity), Health: groupHealth(&w.Health),
+		Capacity: capacity(w.Capacity), Health: groupHealth(&w.Health), Source: orNull(w.Source),
+		Watched: orNull(w.Watched),
 	}, w.Settings())
 }
 

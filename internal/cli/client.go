@@ -48,6 +48,8 @@ type clientFlags struct {
 	warned  []string
 	// jobToken is the newest ID token that a pipeline has issued to this command.
 	jobToken string
+	// kept is the connection that all requests use, or nil if each opens its own.
+	kept *connection
 }
 
 func (f *clientFlags) register(cmd *cobra.Command) {
@@ -147,11 +149,15 @@ func (f *clientFlags) call(ctx context.Context, method, path string, body any) (
 }
 
 func (f *clientFlags) send(ctx context.Context, r request) ([]byte, error) {
-	c, err := f.connect()
-	if err != nil {
-		return nil, err
+	c := f.kept
+	if c == nil {
+		var err error
+		if c, err = f.connect(); err != nil {
+			return nil, err
+		}
+		defer c.close()
 	}
-	defer c.close()
+	c.mayHaveChanged = false
 	response, err := c.fetch(ctx, r)
 	if exitCode(err) == exitUnreachable && !strings.HasPrefix(r.path, "/readyz") {
 		err = withUnreadyParts(ctx, *f, err)

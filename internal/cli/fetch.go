@@ -9,8 +9,10 @@ import (
 	"net/url"
 	"slices"
 	"strings"
+	"sync/atomic"
 
 	"github.com/spf13/cobra"
+	"golang.org/x/sync/errgroup"
 
 	"github.com/coordsvc/coordsvc/client/rest"
 )
@@ -138,4 +140,28 @@ func checkGroupsOf(ctx context.Context, client *clientFlags, path string, allowe
 			printable(orAll(item.Groups)))
 	}
 	return nil
+}
+
+// forEach calls do for the numbers below n, over a few connections that stay open. It stops at the first error.
+func forEach(ctx context.Context, client *clientFlags, n int, do func(client *clientFlags, i int) error) error {
+	const connections = 8
+	var next atomic.Int64
+	group, ctx := errgroup.WithContext(ctx)
+	for range min(n, connections) {
+		group.Go(func() (err error) {
+			own := *client
+			own.warned = slices.Clone(client.warned)
+			if own.kept, err = own.connect(); err != nil {
+				return err
+			}
+			defer own.kept.close()
+			for i := int(next.Add(1)) - 1; i < n && err == nil; i = int(next.Add(1)) - 1 {
+				if err = ctx.Err(); err == nil {
+					err = do(&own, i)
+				}
+			}
+			return err
+		})
+	}
+	return group.Wait() //nolint:wrapcheck // do has described it
 }

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"context"
 	"fmt"
 	"net/http"
 	"net/url"
@@ -22,7 +23,7 @@ func webhookCommand(s *streams) *cobra.Command {
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
 	cmd.AddCommand(webhookAddCommand(s), webhookListCommand(s), webhookSetCommand(s), webhookTestCommand(s),
-		webhookListenCommand(s), deleteCommand(s, "remove ID", "Remove a webhook and its deliveries", webhooksPath))
+		webhookListenCommand(s), deleteCommand(s, "remove NAME|ID", "Remove a webhook and its deliveries", webhooksPath))
 	return cmd
 }
 
@@ -30,9 +31,9 @@ func webhookCommand(s *streams) *cobra.Command {
 type webhookFlags struct {
 	sendingFlags
 
-	format, routingKey, description string
-	group                           []string
-	types                           []string
+	name, format, routingKey, description string
+	group                                 []string
+	types                                 []string
 }
 
 func webhookAddCommand(s *streams) *cobra.Command {
@@ -41,26 +42,29 @@ func webhookAddCommand(s *streams) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "add URL", Short: "Add a webhook; the token needs the scope admin", Args: cobra.ExactArgs(1),
 		Long: `Add a webhook, and print its id. Without --format, also print its signing secret, which cannot be
-shown again.`,
-		Example: `  coordsvc webhook add https://hooks.slack.com/services/… --format slack --group orders
+shown again. If you already have a webhook with the given --name, replace its settings instead.`,
+		Example: `  coordsvc webhook add https://hooks.slack.com/services/… --name chat --format slack --group orders
   coordsvc webhook add https://automation.example/hooks --type 'orphan.*,peer.stale'`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			body, err := f.request(cmd, client, args[0])
 			if err != nil {
 				return err
 			}
-			added, err := callFor[decoded[rest.Webhook]](cmd.Context(), client,
-				request{method: http.MethodPost, path: webhooksPath, body: body, checkWith: "webhook list"})
+			if f.name = strings.TrimSpace(f.name); f.name == "" && cmd.Flags().Changed("name") {
+				return usageError("--name is empty")
+			}
+			added, err := addWebhook(cmd.Context(), client, f.name, &body)
 			if err != nil {
 				return err
 			}
 			client.printf("%s", webhookTable(added))
-			if added.value.Format == nil {
+			if added.value.Format == nil && added.value.Secret != nil {
 				client.printf("\nsecret, shown this once: %s\n", textOr(added.value.Secret, ""))
 			}
 			return client.printJSON(added)
 		},
 	}
+	cmd.Flags().StringVar(&f.name, "name", "", "a name to use in place of its id; running the command again then adds nothing")
 	cmd.Flags().StringVar(&f.format, "format", "", webhook.FormatNames()+" (default: the events as JSON)")
 	cmd.Flags().StringVar(&f.routingKey, "routing-key", "", "PagerDuty's integration key")
 	parse.ListVar(cmd.Flags(), &f.types, "type", "the event types or families (default: orphan.*, or alarms with --format)")
@@ -69,6 +73,19 @@ shown again.`,
 	cmd.Flags().StringVar(&f.description, "description", "", "a note for people")
 	client.registerWithOutput(cmd)
 	return cmd
+}
+
+func addWebhook(
+	ctx context.Context, client *clientFlags, name string, body *rest.WebhookRequest,
+) (decoded[rest.Webhook], error) {
+	if name == "" {
+		return callFor[decoded[rest.Webhook]](ctx, client,
+			request{method: http.MethodPost, path: webhooksPath, body: body, checkWith: "webhook list"})
+	}
+	change, err := callFor[struct {
+		Webhook decoded[rest.Webhook] `json:"webhook"`
+	}](ctx, client, putWebhook(name, body))
+	return change.Webhook, err
 }
 
 func (f *webhookFlags) request(cmd *cobra.Command, client *clientFlags, to string) (rest.WebhookRequest, error) {
@@ -118,7 +135,7 @@ func webhookListCommand(s *streams) *cobra.Command {
 
 func webhookTable(all ...decoded[rest.Webhook]) table {
 	rows := table{{
-		whole.heading("ID"), verbatim.heading("URL"), "FORMAT", "TYPES", "GROUPS", "PENDING", "DEAD",
+		whole.heading("ID"), whole.heading("NAME"), verbatim.heading("URL"), "FORMAT", "TYPES", "GROUPS", "PENDING", "DEAD",
 		remark.heading("NOTE"),
 	}}
 	for i := range all {
@@ -139,8 +156,8 @@ func webhookTable(all ...decoded[rest.Webhook]) table {
 			note = strings.TrimPrefix(note+"; broken, so nothing arrives", "; ")
 		}
 		rows = append(rows, []any{
-			w.ID, w.URL, textOr(w.Format, ""), strings.Join(w.EventTypes, ","), orAll(w.Groups), w.Counts.Pending,
-			w.Counts.Dead, note,
+			w.ID, textOr(w.Name, ""), w.URL, textOr(w.Format, ""), strings.Join(w.EventTypes, ","), orAll(w.Groups),
+			w.Counts.Pending, w.Counts.Dead, note,
 		})
 	}
 	return rows

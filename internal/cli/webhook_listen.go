@@ -97,11 +97,11 @@ func (w stoppingWriter) Write(p []byte) (int, error) {
 // receiveCalls adds a webhook, serves it until ctx ends, and removes it.
 func receiveCalls(ctx context.Context, client *clientFlags, listener net.Listener, body *rest.WebhookRequest) error {
 	lasting := context.WithoutCancel(ctx) // an interrupted request could leave a webhook whose id is unknown
-	added, err := callFor[rest.Webhook](lasting, client,
-		request{method: http.MethodPost, path: webhooksPath, body: body, checkWith: "webhook list"})
+	response, err := addWebhook(lasting, client, "", body)
 	if err != nil {
 		return err
 	}
+	added := &response.value
 	path := webhooksPath + "/" + url.PathEscape(added.ID)
 	r := &receiver{client: client, secret: textOr(added.Secret, "")}
 	server := &http.Server{Handler: r, ReadHeaderTimeout: callTimeout}

@@ -53,12 +53,12 @@ func (f *sendingFlags) given(cmd *cobra.Command) (body rest.WebhookPatch, _ erro
 func webhookSetCommand(s *streams) *cobra.Command {
 	client := &clientFlags{streams: s}
 	var f sendingFlags
-	var to string
+	var to, name, source string
 	var enabled bool
 	cmd := &cobra.Command{
-		Use: "set ID", Short: "Change how a webhook is called", Args: cobra.ExactArgs(1),
+		Use: "set NAME|ID", Short: "Change how a webhook is called", Args: cobra.ExactArgs(1),
 		Long:    `Change a webhook, and send it the events that it has missed. --header replaces all its headers.`,
-		Example: "  coordsvc webhook set wh_06hcnatf90ao53earlc6ml1v2g --concurrency 32",
+		Example: "  coordsvc webhook set automation --concurrency 32",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			body, err := f.given(cmd)
 			if err != nil {
@@ -67,6 +67,10 @@ func webhookSetCommand(s *streams) *cobra.Command {
 			body.URL = nonBlank(strings.TrimSpace(to))
 			if cmd.Flags().Changed("enabled") {
 				body.Enabled = &enabled
+			}
+			body.Name = nonBlank(name)
+			if cmd.Flags().Changed("source") {
+				body.Source = &source
 			}
 			if body == (rest.WebhookPatch{}) {
 				return usageError("nothing to change; give a flag such as --url or --concurrency")
@@ -84,6 +88,8 @@ func webhookSetCommand(s *streams) *cobra.Command {
 		},
 	}
 	cmd.Flags().StringVar(&to, "url", "", "the new URL")
+	cmd.Flags().StringVar(&name, "name", "", "the new name; coordsvc apply then takes the webhook for that of its file")
+	cmd.Flags().StringVar(&source, "source", "", "the --source of coordsvc apply that it belongs to, or nothing")
 	cmd.Flags().BoolVar(&enabled, "enabled", false, "enable the webhook; --enabled=false disables it")
 	f.register(cmd)
 	client.registerWithOutput(cmd)

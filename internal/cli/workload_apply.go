@@ -3,56 +3,12 @@ package cli
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"net/http"
 	"slices"
-
-	"github.com/spf13/cobra"
 
 	"github.com/coordsvc/coordsvc/client/rest"
 	"github.com/coordsvc/coordsvc/internal/model/wire"
 )
-
-func workloadApplyCommand(s *streams) *cobra.Command {
-	client := &clientFlags{streams: s}
-	var files []string
-	var group string
-	dryRun := false
-	cmd := &cobra.Command{
-		Use: "apply -f FILE", Short: "Declare the workloads of YAML or JSON files",
-		Long: `Declare workloads from YAML or JSON files. Within a file, separate them with ---. If any workload is
-invalid, none is declared. This example shows the defaults:
-
-  group: orders
-  subscriptions: ["invoices-{0..15}", stock]
-` + exampleSettings() + `
-Only group and subscriptions are required. An omitted setting gets its default.`,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			declared, err := readWorkloadFiles(files, group, cmd.InOrStdin())
-			if err != nil {
-				return err
-			}
-			if group != "" {
-				declared = slices.DeleteFunc(declared, func(w declaration) bool { return w.group != group })
-			}
-			if len(declared) == 0 {
-				return usageError("--group: the files have no workload of %q", group)
-			}
-			for i := range declared {
-				w := &declared[i]
-				w.splitLists(cmd.Context(), client)
-				s.warnOfLiterals(w.request.Subscriptions...)
-				s.warnOfOddNames(w.request.Subscriptions...)
-			}
-			return apply(cmd.Context(), client, declared, dryRun)
-		},
-	}
-	cmd.Flags().StringArrayVarP(&files, "file", "f", nil, "a file, or - for standard input (required); repeat for more")
-	cmd.Flags().StringVar(&group, "group", "", "apply only this group, which is also the default for a workload without a group")
-	cmd.Flags().BoolVar(&dryRun, "dry-run", false, "only show what would change")
-	client.registerWithOutput(cmd)
-	return cmd
-}
 
 // splitLists reads an item such as `- stock, mail` as two names, unless the group has declared that exact item.
 func (w *declaration) splitLists(ctx context.Context, client *clientFlags) {
@@ -71,50 +27,63 @@ func (w *declaration) splitLists(ctx context.Context, client *clientFlags) {
 	}
 }
 
-func apply(ctx context.Context, client *clientFlags, declared []declaration, dryRun bool) error {
-	put := func(w *declaration, query string) (decoded[rest.Workload], error) {
-		got, err := callFor[decoded[rest.Workload]](ctx, client,
-			request{method: http.MethodPut, path: workloadPath(w.group) + query, body: w.request})
-		if err != nil {
-			err = fmt.Errorf("%s: %w", w.group, err)
-		}
-		return got, err
-	}
-	results := make([]decoded[rest.Workload], len(declared))
-	var err error
-	for i := range declared {
-		if results[i], err = put(&declared[i], "?dry_run=true"); err != nil {
-			return fmt.Errorf("nothing was declared. %w", err)
-		}
-	}
-	changed := []changedSetting{}
-	for i := range declared {
-		before, err := currentSettings(ctx, client, declared[i].group)
-		verb := "would be declared"
-		if err == nil && !dryRun {
-			results[i], err = put(&declared[i], "")
-			verb = "declared"
-		}
-		if err != nil {
-			return err
-		}
-		client.printf("%s %s\n", declared[i].group, verb)
-		for _, c := range changedSettings(before, &results[i].value) {
-			client.printf("  %s changes from %s to %s\n", c.Setting, c.From, c.To)
-			changed = append(changed, c)
-		}
-		printChanges(client, &results[i].value)
-		warnOfSettings(client.streams, &results[i].value)
-	}
-	return client.printJSON(map[string]any{"items": results, "changed_settings": changed})
+// workloadStep applies a workload. before has no UpdatedAt if the group declares nothing yet.
+type workloadStep struct {
+	declaration
+
+	before rest.Workload
+	after  decoded[rest.Workload]
+	// settings has those that change.
+	settings []changedSetting
 }
 
-func currentSettings(ctx context.Context, client *clientFlags, group string) ([]workloadSetting, error) {
-	w, err := get[rest.Workload](ctx, client, workloadPath(group))
-	if notFound(err) {
-		return settingsOf(nil), nil
+func (w *workloadStep) check(ctx context.Context, client *clientFlags) (err error) {
+	if err := w.put(ctx, client, "?dry_run=true"); err != nil {
+		return err
 	}
-	return settingsOf(&w), err
+	switch w.before, err = get[rest.Workload](ctx, client, workloadPath(w.group)); {
+	case notFound(err):
+		w.settings = changedSettings(settingsOf(nil), &w.after.value)
+	case err != nil:
+		return w.locate("group", w.group, err)
+	default:
+		w.settings = changedSettings(settingsOf(&w.before), &w.after.value)
+	}
+	return nil
+}
+
+func (w *workloadStep) changes() bool {
+	return w.before.UpdatedAt == nil || len(w.settings) > 0 ||
+		!slices.Equal(w.before.Subscriptions, w.after.value.Subscriptions) ||
+		textOr(w.before.Source, "") != textOr(w.after.value.Source, "")
+}
+
+func (w *workloadStep) execute(ctx context.Context, client *clientFlags) error {
+	return w.put(ctx, client, "")
+}
+
+func (w *workloadStep) put(ctx context.Context, client *clientFlags, query string) (err error) {
+	w.after, err = callFor[decoded[rest.Workload]](ctx, client,
+		request{method: http.MethodPut, path: workloadPath(w.group) + query, body: w.request})
+	return w.locate("group", w.group, err)
+}
+
+func (w *workloadStep) report(client *clientFlags, tense string, result *applyResult) {
+	result.Items = append(result.Items, w.after)
+	result.ChangedSettings = append(result.ChangedSettings, w.settings...)
+	defer warnOfSettings(client.streams, &w.after.value)
+	if !w.changes() {
+		return
+	}
+	client.printf("%s %sdeclared\n", w.group, tense)
+	for _, c := range w.settings {
+		client.printf("  %s changes from %s to %s\n", c.Setting, c.From, c.To)
+	}
+	if from, to := textOr(w.before.Source, "null"), textOr(w.after.value.Source, "null"); w.before.UpdatedAt != nil &&
+		from != to {
+		client.printf("  source changes from %s to %s\n", printable(from), printable(to))
+	}
+	printChanges(client, &w.after.value)
 }
 
 type changedSetting struct {

@@ -3,9 +3,7 @@ package cli
 import (
 	"cmp"
 	"encoding/json"
-	"errors"
-	"io"
-	"regexp"
+	"fmt"
 	"strings"
 
 	"go.yaml.in/yaml/v3"
@@ -15,6 +13,8 @@ import (
 
 // declaration is one document of a workload file.
 type declaration struct {
+	origin
+
 	group   string
 	request rest.WorkloadRequest
 	// lists has the unquoted items that contain a comma, such as `- stock, mail`.
@@ -40,73 +40,26 @@ func (n *subscriptionItem) UnmarshalYAML(node *yaml.Node) error {
 	return node.Decode(&n.text)
 }
 
-// bareRange finds a range in a list in brackets, where YAML takes its brace for a mapping.
-var bareRange = regexp.MustCompile(`[\[,]\s*[\w./-]*\{\d+\.\.\d+\}`)
-
-// readWorkloadFiles reads all files first, so that a mistake in any of them changes nothing. group is for the
-// documents that name none.
-func readWorkloadFiles(files []string, group string, stdin io.Reader) (all []declaration, _ error) {
-	if len(files) == 0 {
-		return nil, usageError("--file is missing; give a file, or - for standard input")
+// readWorkload reads one document. group is for a document that names none.
+func readWorkload(o origin, group string) (declaration, error) {
+	var doc workloadDocument
+	if err := o.node.Decode(&doc); err != nil {
+		return declaration{}, explainYAML(o.file, err)
 	}
-	seen := map[string]bool{}
-	for _, file := range files {
-		declared, err := readWorkloads(file, group, stdin)
-		if err != nil {
-			return nil, err
-		}
-		for _, w := range declared {
-			if seen[w.group] {
-				return nil, usageError("%s: the group %q appears twice; keep one", file, w.group)
-			}
-			seen[w.group] = true
-		}
-		all = append(all, declared...)
+	if o.index("url") >= 0 {
+		return declaration{}, fmt.Errorf("%s: a webhook needs its name, as in `webhook: chat`", o.at("url"))
 	}
-	return all, nil
-}
-
-// explainYAML rewords an error of the YAML decoder for the author of the file.
-func explainYAML(file string, err error) error {
-	text := strings.NewReplacer("into []cli.subscriptionItem", "into a list: [a, b]",
-		"cannot unmarshal !!seq into cli.workloadDocument", "this is a list; separate workloads with a line ---",
-		"cli.workloadDocument", "a workload").Replace(err.Error())
-	return usageError("%s: %s; see `coordsvc workload apply --help`", file, text)
-}
-
-func readWorkloads(file, group string, stdin io.Reader) (all []declaration, err error) {
-	text, err := readText(file, stdin)
+	settings, err := readSettings(doc.Settings)
 	if err != nil {
-		return nil, err
+		return declaration{}, explainYAML(o.file, err)
 	}
-	if isResponse(text) {
-		return readResponse(file, text)
+	doc.Group = cmp.Or(strings.TrimSpace(doc.Group), group)
+	if doc.Group == "" || doc.Subscriptions == nil {
+		return declaration{}, fmt.Errorf("%s: each workload needs group and subscriptions, which may be []", o.at("group"))
 	}
-	decoder := yaml.NewDecoder(strings.NewReader(text))
-	for {
-		var doc *workloadDocument
-		switch err := decoder.Decode(&doc); {
-		case errors.Is(err, io.EOF) && len(all) == 0:
-			return nil, usageError("%s declares no workload", file)
-		case errors.Is(err, io.EOF):
-			return all, nil
-		case err != nil && bareRange.MatchString(text):
-			return nil, usageError(`%s: %w. Inside [ ], put a range in quotes: ["a-{0..3}"]`, file, err)
-		case err != nil:
-			return nil, explainYAML(file, err)
-		case doc == nil: // an empty document
-			continue
-		}
-		settings, err := readSettings(doc.Settings)
-		if err != nil {
-			return nil, explainYAML(file, err)
-		}
-		doc.Group = cmp.Or(strings.TrimSpace(doc.Group), group)
-		if doc.Group == "" || doc.Subscriptions == nil {
-			return nil, usageError("%s: each workload needs group and subscriptions", file)
-		}
-		all = append(all, doc.declaration(settings))
-	}
+	w := doc.declaration(settings)
+	w.origin = o
+	return w, refuseVariables(o, "group", w.group)
 }
 
 func (doc *workloadDocument) declaration(settings rest.WorkloadRequest) declaration {
@@ -128,13 +81,14 @@ func isResponse(text string) bool {
 	return json.Unmarshal([]byte(text), &marks) == nil && marks.Counts != nil
 }
 
-func readResponse(file, text string) ([]declaration, error) {
+func readResponse(o origin, text string) (declaration, error) {
 	var response rest.Workload
 	var request rest.WorkloadRequest
 	strict := json.NewDecoder(strings.NewReader(text))
 	strict.DisallowUnknownFields()
 	if err := cmp.Or(strict.Decode(&response), json.Unmarshal([]byte(text), &request)); err != nil {
-		return nil, usageError("%s: %w", file, err)
+		return declaration{}, fmt.Errorf("%s: %w", o.file, err)
 	}
-	return []declaration{{group: response.Group, request: request}}, nil
+	request.Source = nil // only --source says that
+	return declaration{origin: o, group: response.Group, request: request}, nil
 }

@@ -12,6 +12,16 @@ import (
 	"github.com/coordsvc/coordsvc/client/rest"
 )
 
+// readWorkloads returns the workloads of a file, without their origins.
+func readWorkloads(text string) ([]declaration, error) {
+	r := setupReader{stdin: strings.NewReader(text)}
+	err := r.readAll([]string{"-"})
+	for i := range r.workloads {
+		r.workloads[i].origin = origin{}
+	}
+	return r.workloads, err
+}
+
 func TestReadWorkloads_GivesTheSameHoweverTheFileWasSaved(t *testing.T) {
 	t.Parallel()
 	const clean = "group: orders\nsubscriptions:\n  - p-{0..3}\n  - 007\nalert_after: 1m\nplace: no\n"
@@ -26,7 +36,7 @@ func TestReadWorkloads_GivesTheSameHoweverTheFileWasSaved(t *testing.T) {
 		"<<: {alert_after: 1m, place: yes}\ngroup: orders\nsubscriptions: ['p-{0..3}', 007]\nplace: no\n",
 		`{"group": "orders", "subscriptions": [" p-{0..3}", "007"], "alert_after": "60s", "place": false}`,
 	} {
-		got, err := readWorkloads("-", "", strings.NewReader(text))
+		got, err := readWorkloads(text)
 		require.NoError(t, err, "%q", text)
 		assert.Equal(t, []declaration{{group: "orders", request: rest.WorkloadRequest{
 			Subscriptions: []string{"p-{0..3}", "007"}, AlertAfterSeconds: new(60.0), Place: new(false),
@@ -37,7 +47,7 @@ func TestReadWorkloads_GivesTheSameHoweverTheFileWasSaved(t *testing.T) {
 func TestReadWorkloads_FollowsAnAlias(t *testing.T) {
 	t.Parallel()
 	const text = "group: g\nsubscriptions: []\nalert_after: &wait 1m\nstart_within: *wait\n"
-	got, err := readWorkloads("-", "", strings.NewReader(text))
+	got, err := readWorkloads(text)
 	require.NoError(t, err)
 	assert.Equal(t, new(60.0), got[0].request.StartWithinSeconds)
 }
@@ -48,7 +58,7 @@ func TestReadWorkloads_NamesTheMistake(t *testing.T) {
 	for text, want := range map[string]string{
 		"":                                      "declares no workload",
 		"group: g\n":                            "needs group and subscriptions",
-		"group: g\nsubscriptions: [p-{0..3}]\n": "put a range in quotes",
+		"group: g\nsubscriptions: [p-{0..3}]\n": "put a range or a variable in quotes",
 		"group: g\nsubscriptions: stock\n":      "into a list: [a, b]",
 		group + "alert_after: 30\n":             `line 3: "30" is not a duration`,
 		group + "alertafter: 30s\n":             "line 3: there is no setting alertafter (did you mean alert_after?)",
@@ -58,10 +68,10 @@ func TestReadWorkloads_NamesTheMistake(t *testing.T) {
 		group + "place: no\nplace: no\n":        `"place" already defined`,
 		group + "alert_after_seconds: 30\n":     "did you mean alert_after?",
 		`{"group":"g","counts":{},"alert":1}`:   `unknown field "alert"`,
-		"- group: g\n":                          "separate workloads with a line ---",
+		"- group: g\n":                          "separate the objects with a line ---",
 		group + "---\n" + group:                 "appears twice",
 	} {
-		_, err := readWorkloadFiles([]string{"-"}, "", strings.NewReader(text))
+		_, err := readWorkloads(text)
 		assert.ErrorContains(t, err, want)
 	}
 }
@@ -80,7 +90,7 @@ func TestWorkloadFile_IsReadBackAsItWas(t *testing.T) {
 	asJSON, err := json.Marshal(w)
 	require.NoError(t, err)
 	for _, text := range []string{asYAML, string(asJSON)} {
-		got, err := readWorkloads("-", "", strings.NewReader(text))
+		got, err := readWorkloads(text)
 		require.NoError(t, err, text)
 		assert.Equal(t, []declaration{{group: "no", request: rest.WorkloadRequest{
 			LogsURL:       w.LogsURL,

@@ -13,7 +13,8 @@ func workloadGetCommand(s *streams) *cobra.Command {
 	client := &clientFlags{streams: s}
 	cmd := &cobra.Command{
 		Use: "get GROUP", Short: "Print a group's workload as a file for apply", Args: cobra.ExactArgs(1),
-		Long:    `Print a group's workload as a file for workload apply. The members are not part of it.`,
+		Long: `Print a group's workload as a file for apply, with the settings that apply to its kind of work or are set.
+The members are not part of it.`,
 		Example: "  coordsvc workload get orders > orders.yaml",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			w, err := get[decoded[rest.Workload]](cmd.Context(), client, workloadPath(args[0]))
@@ -41,8 +42,13 @@ func workloadFile(w *rest.Workload) (string, error) {
 	encoder := yaml.NewEncoder(&text)
 	encoder.SetIndent(2)
 	err := encoder.Encode(map[string]any{"group": w.Group, "subscriptions": names})
-	for _, setting := range settingsOf(w) {
-		text.WriteString(setting.Key + ": " + setting.value + "\n")
+	defaults := settingsOf(nil)
+	for i, setting := range settingsOf(w) {
+		isPlaced := !isTrue(w.Watched) && w.Capacity != nil && w.Capacity.Workers > 0
+		applies := !(setting.OnlyPlaced && isTrue(w.Watched) || setting.OnlyWatched && isPlaced)
+		if applies || setting.value != defaults[i].value {
+			text.WriteString(setting.Key + ": " + setting.value + "\n")
+		}
 	}
 	return text.String(), err
 }

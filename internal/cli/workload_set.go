@@ -67,7 +67,15 @@ func changeSettings(ctx context.Context, client *clientFlags, group string, chan
 	if err := json.Unmarshal(text, &request); err != nil {
 		return err
 	}
-	return apply(ctx, client, []declaration{{group: group, request: request}}, dryRun)
+	objects := setup{workloads: []declaration{{group: group, request: request}}}
+	if err := applySetup(ctx, client, objects, applyOptions{dryRun: dryRun}); err != nil {
+		return err
+	}
+	if request.Source != nil {
+		client.streams.warnf("%s comes from the files of %s; make this change there too, or the next apply undoes it",
+			group, printable(*request.Source))
+	}
+	return nil
 }
 
 // readAssignments parses KEY=VALUE arguments, and returns the values by their keys in the API. nil resets a setting to

@@ -47,7 +47,8 @@ func TestWorkloadSet_ReadsAgainAfterAnotherClientsWrite(t *testing.T) {
 		status: http.StatusOK, body: `{"group": "g", "subscriptions": ["b"], "updated_at": "2026-07-27T12:00:00Z"}`,
 	}
 	// An attempt reads, makes a dry run, reads the settings that it will print, and writes.
-	service := newFakeService(t, first, first, first, conflict, second)
+	changed := answer{status: http.StatusOK, body: `{"group": "g", "alert_after_seconds": 60}`}
+	service := newFakeService(t, first, changed, first, conflict, second, changed, second, changed)
 	code, _, errOut := execute(t, nil, "workload", "set", "g", "alert_after=1m", "--server", service.URL)
 	require.Equal(t, exitOK, code, errOut)
 	require.Len(t, service.bodies, 8)

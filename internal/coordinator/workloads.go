@@ -25,6 +25,8 @@ type DeclareOptions struct {
 	DryRun bool
 	// IfUpdatedAt makes the write conditional. See placement.CheckUnchanged.
 	IfUpdatedAt *time.Time
+	// SetsSource replaces the workload's source too.
+	SetsSource bool
 }
 
 // Declare replaces a group's workload.
@@ -42,12 +44,19 @@ func (c *Coordinator) Declare(ctx context.Context, w model.Workload, opts Declar
 		Added:   slices.DeleteFunc(after, func(name string) bool { return had[name] }),
 		Removed: slices.DeleteFunc(before, func(name string) bool { return has[name] }),
 	}
+	keepSource := func(s *state.State) {
+		if !opts.SetsSource {
+			w.Source = s.Workloads.Of(w.Group).Source
+		}
+	}
 	if opts.DryRun {
+		keepSource(v)
 		var err error
 		change.Workload, change.Moves, err = c.reader.Preview(v, &w)
 		return change, err
 	}
 	err := c.changeIn(ctx, w.Group, func(d *state.Draft) error {
+		keepSource(&d.State)
 		if opts.IfUpdatedAt != nil {
 			if err := placement.CheckUnchanged(d, &w, *opts.IfUpdatedAt); err != nil {
 				return err

@@ -16,8 +16,8 @@ type GroupSetting struct {
 	Key string
 	// Help is the comment in an example of a workload's file. It is "" if a workload cannot have the setting.
 	Help string
-	// OnlyPlaced is true if the setting means nothing to watched workers.
-	OnlyPlaced bool
+	// OnlyPlaced is true if the setting means nothing to watched workers, and OnlyWatched the reverse.
+	OnlyPlaced, OnlyWatched bool
 	// Field returns the address of a duration, an int, a bool or a string in a workload, or that of a field of
 	// Overrides.
 	Field func(*Workload) any

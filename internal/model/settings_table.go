@@ -51,7 +51,7 @@ func groupSettings() []GroupSetting {
 		},
 		{
 			Key: "shared_subscriptions", Help: "true: several workers may report one subscription, as of one queue",
-			Field:   func(w *Workload) any { return &w.Shared },
+			Field: func(w *Workload) any { return &w.Shared }, OnlyWatched: true,
 			Service: &ServiceSetting{Help: "Lets several healthy workers serve one subscription without a conflict."},
 		},
 		{

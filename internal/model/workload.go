@@ -41,6 +41,8 @@ type Workload struct {
 	StopWhenCutOff bool `json:"stop_when_cut_off,omitempty"`
 	// LogsURL is the template for a link to the logs of a run, or "": see LogsOf.
 	LogsURL string `json:"logs_url,omitempty"`
+	// Source names the set of files that the workload comes from, or is "" if it was made by hand.
+	Source string `json:"source,omitempty"`
 }
 
 // DefaultWorkload applies to a group that declares none.
@@ -150,6 +152,9 @@ func (l Limits) CheckWorkload(w *Workload) error {
 	var wrong FieldErrors
 	l.checkID(&wrong, "/group", w.Group)
 	l.checkPatterns(&wrong, "/subscriptions", w.Subscriptions)
+	if w.Source != "" {
+		l.checkID(&wrong, "/source", w.Source)
+	}
 	for _, s := range WorkloadSettings() {
 		if problem := s.problemIn(w); problem != "" {
 			wrong.Add("/"+s.APIKey(), problem)

@@ -18,8 +18,6 @@ type Board struct {
 	Workload
 	Progress
 
-	// Watched is true if the group's workers choose their own work.
-	Watched bool
 	// Failing names up to 20 placed subscriptions that make the current rollout fail. FailedRuns has the newest failed
 	// or crashed run of the first few.
 	Failing    []string
@@ -85,7 +83,7 @@ func (rd *Reader) Board(group string, period Period) (Board, error) {
 		return Board{}, err
 	}
 	b := Board{
-		Workload: rd.DescribeWorkload(v, group), Progress: progressOf(v, group, now), Watched: isWatched(v, group),
+		Workload: rd.DescribeWorkload(v, group), Progress: progressOf(v, group, now),
 		Causes: rd.causes(v, group, now), Rollouts: rd.rolloutRecords(v, group, now), Hour: rd.history.samplesOf(group),
 		Jobs: jobsOf(v, group, now),
 	}

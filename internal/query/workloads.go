@@ -2,6 +2,7 @@ package query
 
 import (
 	"cmp"
+	"iter"
 	"slices"
 	"time"
 
@@ -23,6 +24,8 @@ type Workload struct {
 	Health   health.Group
 	// Warnings name the settings that have no effect.
 	Warnings []string
+	// Watched is true if the group's workers choose their own work.
+	Watched bool
 }
 
 // Settings returns the workload as its team has declared it, or the defaults.
@@ -76,12 +79,24 @@ func (rd *Reader) Workload(group string) (Workload, error) {
 	return rd.DescribeWorkload(v, group), nil
 }
 
+// Workloads returns one page of a team's declared workloads, sorted by their groups.
+func (rd *Reader) Workloads(team model.Team, p model.Page) (model.List[*state.Workload], error) {
+	v := rd.view()
+	from := func(group string) iter.Seq2[string, *state.Workload] { return v.Workloads.From(group) }
+	list := listing[*state.Workload, *state.Workload]{
+		kind: "workloads", of: state.List[*state.Workload]{Len: v.Workloads.Len(), From: from},
+		matches: func(w *state.Workload) bool { return team.Has(w.Group) },
+		show:    func(w *state.Workload) *state.Workload { return w },
+	}
+	return list.page(p)
+}
+
 // DescribeWorkload returns a group's declaration, or the defaults, with its current counts.
 func (rd *Reader) DescribeWorkload(v *state.State, group string) Workload {
 	return Workload{
 		*cmp.Or(v.Workloads.Get(group), &state.Workload{Workload: model.DefaultWorkload(group)}),
 		countsOf(v.DeclaredTally(group)), rd.capacityOf(v, group), health.OfGroup(v, rd.now(), group),
-		rd.rules.Overridden(v, group),
+		rd.rules.Overridden(v, group), isWatched(v, group),
 	}
 }
 

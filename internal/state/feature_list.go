@@ -34,6 +34,11 @@ func (s *State) registerFeatures() {
 		Effect: "It takes them for ordinary workers, so they never hand their work back.",
 		Remedy: "Start the ordinary workers, or drain the replacements.",
 	}, func(p *Peer) bool { return len(p.runsAsReplacement()) > 0 })
+	addFeature(&s.Webhooks.Table, Feature{
+		Name: "names of webhooks", Since: Later,
+		Effect: "It forgets them, so coordsvc apply adds those webhooks a second time after the next upgrade.",
+		Remedy: "After that upgrade, give them their names again with webhook set --name.",
+	}, func(w *Webhook) bool { return w.Name != "" && !w.Deleted })
 	addFeature(&s.Jobs.Table, Feature{
 		Name: "jobs", Since: Later, Effect: "It pages after each good run, and notices no missed one until then.",
 		Remedy: "Set alert_after above the period of each job.",

@@ -26,6 +26,9 @@ type Webhook struct {
 	CreatedAt      time.Time         `json:"created_at"`
 	UpdatedAt      time.Time         `json:"updated_at"`
 	Secret         string            `json:"secret"`
+	// Name is unique for the webhook's owner, or "". Source is as in a workload.
+	Name   string `json:"name,omitempty"`
+	Source string `json:"source,omitempty"`
 	// Format names the kind of chat or pager, and is "" for a receiver of raw JSON events. RoutingKey is the secret key
 	// of a PagerDuty integration.
 	Format     Format `json:"format,omitempty"`

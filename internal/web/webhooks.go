@@ -28,7 +28,8 @@ func (p *screen) webhooks() []node {
 			edit := p.actionLink("Edit", "edit-webhook", paramWebhook, w.ID)
 			return row(
 				elementID("w", w.ID),
-				all(p.linkTo(p.endpointAt(w.ID), name(p.urlOf(w))), subline(w.ID, w.Format, name(w.Description))),
+				all(p.linkTo(p.endpointAt(w.ID), name(p.urlOf(w))),
+					subline(name(cmp.Or(w.Name, w.ID)), w.Format, name(w.Description))),
 				p.endpointState(
 					w,
 				),
@@ -126,7 +127,7 @@ func (p *screen) endpoint() []node {
 		views.Detail(
 			"endpoint",
 			name(p.urlOf(&w)),
-			block("dim", name(w.Description)),
+			block("dim", join(" · ", nodes(name(w.Name), name(w.Description)))),
 			block("state", p.endpointState(&w)),
 			block("text", name(w.BrokenReason)),
 			views.Buttons(
@@ -137,6 +138,7 @@ func (p *screen) endpoint() []node {
 			),
 			views.Facts(
 				fact("Id", name(w.ID)),
+				fact("Applied from", name(w.Source)),
 				fact("Pending", w.Counts.Pending),
 				fact("Delivered", w.Counts.Delivered),
 				fact(

@@ -6,7 +6,6 @@ import (
 	"log/slog"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/coordsvc/coordsvc/internal/auth/author"
 	"github.com/coordsvc/coordsvc/internal/model"
@@ -70,6 +69,20 @@ func (o Options) NotifySettings() notify.Settings {
 
 // Create registers an endpoint.
 func (e *Webhooks) Create(ctx context.Context, req Registration) (Webhook, error) {
+	w, err := e.newRecord(ctx, &req)
+	if err != nil {
+		return Webhook{}, err
+	}
+	if err := e.ledger.Change(ctx, func(d *state.Draft) error { return e.put(d, w) }); err != nil {
+		return Webhook{}, err
+	}
+	v := e.view(w)
+	v.Secret = w.Secret
+	return v, nil
+}
+
+// newRecord validates a registration, and returns the webhook that it describes.
+func (e *Webhooks) newRecord(ctx context.Context, req *Registration) (*state.Webhook, error) {
 	var f fieldErrors
 	e.checkerFor(e.team.Restricted()).checkURL(ctx, req.URL, &f)
 	now := e.opts.Now().UTC()
@@ -89,6 +102,7 @@ func (e *Webhooks) Create(ctx context.Context, req Registration) (Webhook, error
 		Template:    cleanTemplate(req.Template),
 		RemindEvery: req.RemindEvery,
 		Concurrency: req.Concurrency,
+		Source:      checkSource(req.Source, &f),
 	}
 	if by := author.Of(ctx); by != nil {
 		w.AddedBy = by.By
@@ -107,16 +121,7 @@ func (e *Webhooks) Create(ctx context.Context, req Registration) (Webhook, error
 		w.DisabledReason, w.DisabledBy = disabledByRequest, state.DisabledByRequest
 		w.DisabledAt = now
 	}
-	if err := cmp.Or(f.err(), e.assignToTeam(w)); err != nil {
-		return Webhook{}, err
-	}
-	err := e.ledger.Change(ctx, func(d *state.Draft) error { return e.put(d, w) })
-	if err != nil {
-		return Webhook{}, err
-	}
-	v := e.view(w)
-	v.Secret = w.Secret
-	return v, nil
+	return w, cmp.Or(f.err(), e.assignToTeam(w))
 }
 
 // Get reads one endpoint.
@@ -164,160 +169,11 @@ func (e *Webhooks) List(page model.Page) (model.List[Webhook], error) {
 	return list, nil
 }
 
-// change applies a function to a webhook's record, and stores the result.
-func (e *Webhooks) change(
-	ctx context.Context, id string, change func(w *state.Webhook, now time.Time) error,
-) (*state.Webhook, error) {
-	var changed *state.Webhook
-	err := e.ledger.Change(ctx, func(d *state.Draft) error {
-		old, err := e.find(&d.State, id)
-		if err != nil {
-			return err
-		}
-		w := *old
-		w.UpdatedAt = d.Now.UTC()
-		if err := change(&w, w.UpdatedAt); err != nil {
-			return err
-		}
-		changed = &w
-		return e.put(d, changed)
-	})
-	if err != nil {
-		return nil, err // do not return changed, because the ledger's writer may still be modifying it
-	}
-	return changed, nil
-}
-
-// Patch changes the fields that are present.
-func (e *Webhooks) Patch(ctx context.Context, id string, req Patch) (Webhook, error) {
-	known, err := e.find(e.ledger.View(), id)
-	if err != nil {
-		return Webhook{}, err
-	}
-	var f fieldErrors
-	if changesURL(known, &req) {
-		// Check the URL before the change, because the ledger's writer must not wait for a DNS lookup.
-		e.checkerFor(known.OfTeam).checkURL(ctx, *req.URL, &f)
-	}
-	w, err := e.change(ctx, id, func(w *state.Webhook, now time.Time) error {
-		f := slices.Clone(f)
-		patch(e.ledger.View(), w, &req, now, &f)
-		patchSending(w, &req)
-		checkFormat(w, &f)
-		return cmp.Or(f.err(), e.assignToTeam(w))
-	})
-	if err != nil {
-		return Webhook{}, err
-	}
-	return e.view(w), nil
-}
-
-const disabledByRequest = "disabled by request"
-
-func patch(s *state.State, w *state.Webhook, req *Patch, now time.Time, f *fieldErrors) {
-	if changesURL(w, req) {
-		w.URL = *req.URL
-		w.URLNumber++
-		w.RefusedSince = time.Time{}
-		w.PausedUntil = time.Time{} // the pause came from the old receiver's Retry-After
-	}
-	if req.EventTypes != nil {
-		w.EventTypes = checkEventTypes(*req.EventTypes, f)
-	}
-	if req.Format != nil && state.Format(*req.Format) != w.Format {
-		f.add("/format", "cannot be changed; register another webhook")
-	}
-	if req.RoutingKey != nil {
-		w.RoutingKey = strings.TrimSpace(*req.RoutingKey)
-	}
-	if req.Groups != nil {
-		w.Groups = checkGroups(s, *req.Groups, w.Groups, f)
-	}
-	if req.Headers != nil {
-		headers := checkHeaders(*req.Headers, f)
-		for name, value := range headers {
-			if old, ok := w.Headers[name]; ok && value == redacted {
-				headers[name] = old
-			}
-		}
-		w.Headers = headers
-	}
-	if req.Description != nil {
-		checkDescription(*req.Description, f)
-		w.Description = *req.Description
-	}
-	switch {
-	case req.Enabled == nil:
-	case *req.Enabled:
-		w.Enabled = true
-		w.DisabledReason, w.DisabledBy = "", ""
-		w.DisabledAt = time.Time{}
-		w.FailingSince = time.Time{}
-		w.LastFailureAt = time.Time{}
-		w.AlarmWaitsSince = time.Time{}
-	case w.InUse(): // also if the service has disabled it, because the user may not want it back
-		w.Enabled = false
-		w.DisabledReason, w.DisabledBy = disabledByRequest, state.DisabledByRequest
-		w.DisabledAt = now
-	}
-}
-
-func patchSending(w *state.Webhook, req *Patch) {
-	if req.Template != nil {
-		w.Template = cleanTemplate(*req.Template)
-	}
-	if req.RemindEvery != nil {
-		w.RemindEvery = *req.RemindEvery
-	}
-	if req.Concurrency != nil && *req.Concurrency != w.Concurrency {
-		w.Concurrency = *req.Concurrency
-		w.Dropped = 0
-	}
-}
-
-// Delete removes an endpoint with its deliveries.
-func (e *Webhooks) Delete(ctx context.Context, id string) error {
-	_, err := e.change(ctx, id, func(w *state.Webhook, _ time.Time) error { w.Deleted = true; return nil })
-	return err
-}
-
-// RotateSecret replaces an endpoint's secret.
-func (e *Webhooks) RotateSecret(ctx context.Context, id string, req RotateSecret) (Webhook, error) {
-	var f fieldErrors
-	secret := checkSecret(req.Secret, &f)
-	overlap := e.opts.SecretOverlap
-	if req.Overlap != nil {
-		overlap = *req.Overlap
-	}
-	if overlap < 0 || overlap > maxSecretOverlap {
-		f.add("/overlap_seconds", "must be 0 to %d", int(maxSecretOverlap/time.Second))
-	}
-	if err := f.err(); err != nil {
-		return Webhook{}, err
-	}
-	w, err := e.change(ctx, id, func(w *state.Webhook, now time.Time) error {
-		w.OldSecret = w.Secret
-		w.OldSecretUntil = now.Add(overlap)
-		if overlap == 0 {
-			w.OldSecret = ""
-			w.OldSecretUntil = time.Time{}
-		}
-		w.Secret = secret
-		return nil
-	})
-	if err != nil {
-		return Webhook{}, err
-	}
-	v := e.view(w)
-	v.Secret = secret
-	return v, nil
-}
-
 // view returns a webhook without its secrets.
 func (e *Webhooks) view(w *state.Webhook) Webhook {
 	s := e.ledger.View()
 	v := Webhook{
-		ID: w.ID, URL: notify.PublicURL(w), AdminURL: shownURL(w),
+		ID: w.ID, Name: w.Name, Source: w.Source, URL: notify.PublicURL(w), AdminURL: shownURL(w),
 		EventTypes: w.EventTypes, Groups: w.Groups, Headers: redactHeaders(w.Headers),
 		Description: w.Description, Enabled: w.Enabled, DisabledReason: w.DisabledReason, DisabledAt: w.DisabledAt,
 		CreatedAt: w.CreatedAt, UpdatedAt: w.UpdatedAt, Format: string(w.Format),

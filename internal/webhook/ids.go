@@ -8,8 +8,10 @@ import (
 	"time"
 )
 
+const idPrefix = "wh_"
+
 // newWebhookID makes an id that sorts by the time of registration.
-func newWebhookID(now time.Time) string { return "wh_" + timedID(now) }
+func newWebhookID(now time.Time) string { return idPrefix + timedID(now) }
 
 // newSilenceID makes an id that sorts by the time of creation.
 func newSilenceID(now time.Time) string { return "sil_" + timedID(now) }

@@ -89,9 +89,11 @@ func (e *Webhooks) Deliveries(
 		return list, f.err()
 	}
 	s := e.ledger.View()
-	if _, err := e.find(s, id); err != nil {
+	w, err := e.find(s, id)
+	if err != nil {
 		return list, err
 	}
+	id = w.ID
 	list.Total = s.Deliveries.Newest(id, strings.Fields(req.Status)...).Len
 	if req.Status == "" || req.Status == state.DeliveryPending {
 		list.Total += s.Unsent.Count(id)

@@ -23,18 +23,18 @@ func (e *Webhooks) Test(ctx context.Context, id string) (state.Delivery, error) 
 		if err != nil {
 			return err
 		}
-		if n := notify.CountPending(&d.State, id); n >= e.opts.QueueLimit+maxQueuedTests {
+		if n := notify.CountPending(&d.State, w.ID); n >= e.opts.QueueLimit+maxQueuedTests {
 			return fmt.Errorf("%d deliveries are pending: %w", n, model.ErrLimit)
 		}
 		event := model.Event{
 			ID: newTestEventID(), Type: model.EventWebhookTest, Timestamp: d.Now.UTC(),
-			Data: model.EventData{Epoch: d.Epoch, WebhookID: id, URL: notify.PublicURL(w)},
+			Data: model.EventData{Epoch: d.Epoch, WebhookID: w.ID, URL: notify.PublicURL(w)},
 		}
 		body, err := json.Marshal(&event)
 		if err != nil {
 			return fmt.Errorf("encode test event: %w", err)
 		}
-		one := notify.NewDelivery(d.Now, id, &event, body, "")
+		one := notify.NewDelivery(d.Now, w.ID, &event, body, "")
 		one.Test = true
 		one.Manual = true
 		d.PutDelivery(one)

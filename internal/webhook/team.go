@@ -41,10 +41,11 @@ func (e *Webhooks) assignToTeam(w *state.Webhook) error {
 	return nil
 }
 
+// find returns the webhook that has an id, or else a name.
 func (e *Webhooks) find(s *state.State, id string) (*state.Webhook, error) {
 	switch w := s.Webhooks.Get(id); {
 	case w == nil || w.Deleted:
-		return nil, model.NotFound("webhook", id)
+		return e.findByName(s, id)
 	case !e.owns(w):
 		return nil, fmt.Errorf("another team or the service's admin has registered this webhook: %w", model.ErrOtherGroup)
 	default:
@@ -52,15 +53,21 @@ func (e *Webhooks) find(s *state.State, id string) (*state.Webhook, error) {
 	}
 }
 
-// put stores a webhook. If it is new to its team, it checks that team's quota.
-func (e *Webhooks) put(d *state.Draft, w *state.Webhook) error {
-	old := d.Webhooks.Get(w.ID)
-	if old == nil || old.Owner() != w.Owner() {
-		limit := quota.Limit{Resource: model.ResourceWebhooks, Most: e.opts.MaxWebhooks}
-		if err := limit.Admit(&d.State, e.opts.Quotas, w.Owner(), 1); err != nil {
-			return err
-		}
+// admit checks the quota of a webhook's team, if the webhook is new to that team.
+func (e *Webhooks) admit(s *state.State, w *state.Webhook) error {
+	if old := s.Webhooks.Get(w.ID); old != nil && old.Owner() == w.Owner() {
+		return nil
 	}
+	limit := quota.Limit{Resource: model.ResourceWebhooks, Most: e.opts.MaxWebhooks}
+	return limit.Admit(s, e.opts.Quotas, w.Owner(), 1)
+}
+
+// put stores a webhook, if there is room for it.
+func (e *Webhooks) put(d *state.Draft, w *state.Webhook) error {
+	if err := e.admit(&d.State, w); err != nil {
+		return err
+	}
+	old := d.Webhooks.Get(w.ID)
 	if w.Format != "" && w.Format != state.FormatPing && w.Enabled && !w.Deleted {
 		moved := old != nil && (old.URL != w.URL || old.RoutingKey != w.RoutingKey)
 		w.NewReceiver = w.NewReceiver || moved

@@ -36,6 +36,8 @@ type Registration struct {
 	Concurrency int
 	// Disabled creates the webhook in the disabled state.
 	Disabled bool
+	// Source is as in state.Webhook.
+	Source string
 }
 
 // Patch changes the fields that are not nil. An empty EventTypes restores the default, an empty Groups selects all
@@ -47,6 +49,8 @@ type Patch struct {
 	Headers     *map[string]string
 	Description *string
 	Enabled     *bool
+	Name        *string
+	Source      *string
 	// Format cannot be changed, so it must be nil or the current one.
 	Format, RoutingKey, Template *string
 	RemindEvery                  *time.Duration
@@ -63,7 +67,7 @@ type RotateSecret struct {
 
 // Webhook is a webhook's record without its secrets.
 type Webhook struct {
-	ID string
+	ID, Name, Source string
 	// URL has only the host. AdminURL is for those who may edit the webhook, and lacks only the password. With a
 	// Format, it too has only the host.
 	URL, AdminURL, Format string
@@ -90,7 +94,7 @@ type Webhook struct {
 	BrokenReason string
 	// AddedBy names the caller who registered the webhook, if that is known.
 	AddedBy string
-	// Secret is set only in the results of Create and RotateSecret.
+	// Secret is set only in the results of Create and RotateSecret, and when Put has created the webhook.
 	Secret string
 	// OldSecretExpiresAt is set after a rotation, while deliveries are also signed with the old secret.
 	OldSecretExpiresAt time.Time

@@ -63,7 +63,7 @@ func TestWorkloadApplyChecksAllFilesFirstAndListsChangedSettings(t *testing.T) {
 	guarded := file("group: a\nsubscriptions: ['p-{1..3}']\nwhen_cut_off: stop")
 	refused := operate(t, s.url, "workload", "apply", guarded, file("group: b\nsubscriptions: ['p-{5..1}']"))
 	assert.Equal(t, 3, refused.code)
-	assert.Contains(t, refused.err, "nothing was declared. b:")
+	assert.Contains(t, refused.err, "file: line 2: b: subscriptions")
 	s.call(http.StatusNotFound, http.MethodGet, "/v1/workloads/a", nil)
 
 	assert.Regexp(t, "^a declared .* b declared",

@@ -1249,6 +1249,18 @@ type ExportedSubscription struct {
 	Subscription string     `json:"subscription"`
 }
 
+// FieldChange defines model for FieldChange.
+type FieldChange struct {
+	// Field The field's key in the request.
+	Field string `json:"field"`
+
+	// From The old value, as text for people. Absent if it is empty, or may hold a secret.
+	From *string `json:"from,omitempty"`
+
+	// To The new value, likewise.
+	To *string `json:"to,omitempty"`
+}
+
 // FieldError defines model for FieldError.
 type FieldError struct {
 	// Detail What is wrong with this field.
@@ -1716,6 +1728,14 @@ type LifelineRequest struct {
 
 	// LocalPort The port of that end.
 	LocalPort int `json:"local_port"`
+}
+
+// ListedWorkload defines model for ListedWorkload.
+type ListedWorkload struct {
+	Group string `json:"group"`
+
+	// Source The set of files that it comes from. Absent for none.
+	Source *string `json:"source,omitempty"`
 }
 
 // Liveness defines model for Liveness.
@@ -3006,6 +3026,9 @@ type Webhook struct {
 	// ID The webhook's id.
 	ID string `json:"id"`
 
+	// Name You can use it in place of the id. Absent for none.
+	Name *string `json:"name,omitempty"`
+
 	// OldSecretExpiresAt Until then each attempt is signed with the old secret too; null with one secret.
 	OldSecretExpiresAt *time.Time `json:"old_secret_expires_at"`
 
@@ -3021,6 +3044,9 @@ type Webhook struct {
 	// Secret Only the responses to a registration and a rotation have it, so store it.
 	Secret *string `json:"secret,omitempty"`
 
+	// Source The set of files that it comes from. Absent for none.
+	Source *string `json:"source,omitempty"`
+
 	// Template The body of the format `template`. Only an admin sees it.
 	Template *string `json:"template,omitempty"`
 
@@ -3029,6 +3055,16 @@ type Webhook struct {
 
 	// URL The endpoint's URL. Only its host is shown, unless you may edit the webhook and it has no format. A password is never shown.
 	URL string `json:"url"`
+}
+
+// WebhookChange defines model for WebhookChange.
+type WebhookChange struct {
+	// Changes The fields of an existing webhook that have changed.
+	Changes []FieldChange `json:"changes"`
+
+	// Created True if the webhook is new. Unless this is a dry run, it then has its `secret`.
+	Created bool    `json:"created"`
+	Webhook Webhook `json:"webhook"`
 }
 
 // WebhookCounts Sums up the delivery log. Finished deliveries leave the log by age.
@@ -3087,11 +3123,17 @@ type WebhookPatch struct {
 	// Headers Replaces all of them.
 	Headers *map[string]string `json:"headers,omitempty"`
 
+	// Name Letters, digits, `-`, `_` and `.`. An empty string removes the name.
+	Name *string `json:"name,omitempty"`
+
 	// RemindEverySeconds For a chat or a template, repeats the message about an open alarm. At least 60, or 0 for no reminders.
 	RemindEverySeconds *float64 `json:"remind_every_seconds,omitempty"`
 
 	// RoutingKey With `pagerduty`, a new integration key.
 	RoutingKey *string `json:"routing_key,omitempty"`
+
+	// Source The set of files that it comes from, or an empty string for none.
+	Source *string `json:"source,omitempty"`
 
 	// Template With the format `template`, a new body.
 	Template *string `json:"template,omitempty"`
@@ -3131,6 +3173,9 @@ type WebhookRequest struct {
 
 	// Secret `whsec_` and 24 to 64 bytes in base64. If it is absent, the service generates one.
 	Secret *string `json:"secret,omitempty"`
+
+	// Source The set of files that it comes from, for `coordsvc apply --prune`.
+	Source *string `json:"source,omitempty"`
 
 	// Template A JSON body with placeholders such as `{{text}}` in its strings. It implies the format `template`.
 	Template *string `json:"template,omitempty"`
@@ -3192,9 +3237,12 @@ type Workload struct {
 	ReturnWithinSeconds float64  `json:"return_within_seconds"`
 
 	// SharedSubscriptions Absent if it is false.
-	SharedSubscriptions *bool    `json:"shared_subscriptions,omitempty"`
-	StableForSeconds    *float64 `json:"stable_for_seconds,omitempty"`
-	StartWithinSeconds  float64  `json:"start_within_seconds"`
+	SharedSubscriptions *bool `json:"shared_subscriptions,omitempty"`
+
+	// Source The set of files that it comes from. Absent for none.
+	Source             *string  `json:"source,omitempty"`
+	StableForSeconds   *float64 `json:"stable_for_seconds,omitempty"`
+	StartWithinSeconds float64  `json:"start_within_seconds"`
 
 	// StuckAfterSeconds Absent unless the workload sets it.
 	StuckAfterSeconds *float64 `json:"stuck_after_seconds,omitempty"`
@@ -3205,6 +3253,9 @@ type Workload struct {
 
 	// Warnings The settings that have no effect, because the service's file sets them for this group. Absent for none.
 	Warnings *[]string `json:"warnings,omitempty"`
+
+	// Watched True if the group's workers choose their own work. Otherwise absent.
+	Watched *bool `json:"watched,omitempty"`
 
 	// WhenCutOff A worker's behaviour while its heartbeats get no response. With `continue` (the default), it keeps working, and
 	// the fencing token protects the data. With `stop`, it stops everything one heartbeat timeout after it sent the
@@ -3242,6 +3293,18 @@ type WorkloadCounts struct {
 	Unserved int `json:"unserved"`
 }
 
+// WorkloadList defines model for WorkloadList.
+type WorkloadList struct {
+	// Items The workloads of this page.
+	Items []ListedWorkload `json:"items"`
+
+	// NextCursor Pass it as `cursor` for the next page; null on the last.
+	NextCursor *string `json:"next_cursor"`
+
+	// Total How many groups have a workload.
+	Total int `json:"total"`
+}
+
 // WorkloadRequest defines model for WorkloadRequest.
 type WorkloadRequest struct {
 	// AlertAfterSeconds How long a subscription may be free or stopping before `subscription.unserved`. The default is 30.
@@ -3276,6 +3339,9 @@ type WorkloadRequest struct {
 
 	// SharedSubscriptions Whether several healthy workers may report one subscription without a conflict. The default is false.
 	SharedSubscriptions *bool `json:"shared_subscriptions,omitempty"`
+
+	// Source The set of files that the workload comes from, for `coordsvc apply --prune`. If it is absent, the workload keeps its source. An empty string removes it.
+	Source *string `json:"source,omitempty"`
 
 	// StableForSeconds How long a version must last for its rollout to be complete. The default is 60.
 	StableForSeconds *float64 `json:"stable_for_seconds,omitempty"`
@@ -3327,6 +3393,9 @@ type SubscriptionFilter = string
 
 // SubscriptionPath defines model for SubscriptionPath.
 type SubscriptionPath = string
+
+// WebhookPath defines model for WebhookPath.
+type WebhookPath = string
 
 // BadRequest An RFC 9457 problem. `type` is `urn:coordsvc:problem:` and one of `malformed-json`, `wrong-type`, `bad-parameter`
 // (400), `unauthenticated` (401), `forbidden`, `cross-site` (403), `not-found`, `no-such-path` (404), `method-not-allowed`
@@ -3774,11 +3843,26 @@ type ListWebhooksParams struct {
 	Cursor *Cursor `form:"cursor,omitempty" json:"cursor,omitempty"`
 }
 
+// PutWebhookParams defines parameters for PutWebhook.
+type PutWebhookParams struct {
+	// DryRun Store nothing, and say what would change.
+	DryRun *bool `form:"dry_run,omitempty" json:"dry_run,omitempty"`
+}
+
 // ListDeliveriesParams defines parameters for ListDeliveries.
 type ListDeliveriesParams struct {
 	// Status Only deliveries with this status.
 	Status *DeliveryStatus `form:"status,omitempty" json:"status,omitempty"`
 
+	// Limit The most records in a page.
+	Limit *Limit `form:"limit,omitempty" json:"limit,omitempty"`
+
+	// Cursor `next_cursor` of the previous page.
+	Cursor *Cursor `form:"cursor,omitempty" json:"cursor,omitempty"`
+}
+
+// ListWorkloadsParams defines parameters for ListWorkloads.
+type ListWorkloadsParams struct {
 	// Limit The most records in a page.
 	Limit *Limit `form:"limit,omitempty" json:"limit,omitempty"`
 
@@ -3941,6 +4025,9 @@ type CreateWebhookJSONRequestBody = WebhookRequest
 
 // UpdateWebhookJSONRequestBody defines body for UpdateWebhook for application/json ContentType.
 type UpdateWebhookJSONRequestBody = WebhookPatch
+
+// PutWebhookJSONRequestBody defines body for PutWebhook for application/json ContentType.
+type PutWebhookJSONRequestBody = WebhookRequest
 
 // RotateWebhookSecretJSONRequestBody defines body for RotateWebhookSecret for application/json ContentType.
 type RotateWebhookSecretJSONRequestBody = RotateSecretRequest
@@ -4186,22 +4273,28 @@ type ServerInterface interface {
 	CreateWebhook(ctx echo.Context) error
 	// DeleteWebhook Delete a webhook
 	// (DELETE /v1/webhooks/{id})
-	DeleteWebhook(ctx echo.Context, id IDPath) error
+	DeleteWebhook(ctx echo.Context, id WebhookPath) error
 	// GetWebhook Get a webhook
 	// (GET /v1/webhooks/{id})
-	GetWebhook(ctx echo.Context, id IDPath) error
+	GetWebhook(ctx echo.Context, id WebhookPath) error
 	// UpdateWebhook Change a webhook
 	// (PATCH /v1/webhooks/{id})
-	UpdateWebhook(ctx echo.Context, id IDPath) error
+	UpdateWebhook(ctx echo.Context, id WebhookPath) error
+	// PutWebhook Register or replace a webhook by its name
+	// (PUT /v1/webhooks/{id})
+	PutWebhook(ctx echo.Context, id WebhookPath, params PutWebhookParams) error
 	// ListDeliveries List a webhook's deliveries
 	// (GET /v1/webhooks/{id}/deliveries)
-	ListDeliveries(ctx echo.Context, id IDPath, params ListDeliveriesParams) error
+	ListDeliveries(ctx echo.Context, id WebhookPath, params ListDeliveriesParams) error
 	// RotateWebhookSecret Replace a webhook's secret
 	// (POST /v1/webhooks/{id}/rotate-secret)
-	RotateWebhookSecret(ctx echo.Context, id IDPath) error
+	RotateWebhookSecret(ctx echo.Context, id WebhookPath) error
 	// TestWebhook Send a test event
 	// (POST /v1/webhooks/{id}/test)
-	TestWebhook(ctx echo.Context, id IDPath) error
+	TestWebhook(ctx echo.Context, id WebhookPath) error
+	// ListWorkloads List the groups that have a workload
+	// (GET /v1/workloads)
+	ListWorkloads(ctx echo.Context, params ListWorkloadsParams) error
 	// DeleteWorkload Delete a workload
 	// (DELETE /v1/workloads/{group})
 	DeleteWorkload(ctx echo.Context, group GroupPath) error
@@ -5766,7 +5859,7 @@ func (w *ServerInterfaceWrapper) CreateWebhook(ctx echo.Context) error {
 func (w *ServerInterfaceWrapper) DeleteWebhook(ctx echo.Context) error {
 	var err error
 	// ------------- Path parameter "id" -------------
-	var id IDPath
+	var id WebhookPath
 
 	err = runtime.BindStyledParameterWithOptions("simple", "id", ctx.Param("id"), &id, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationPath, Explode: false, Required: true, Type: "string", Format: "", ValueIsUnescaped: ctx.Request().URL.RawPath == ""})
 	if err != nil {
@@ -5782,7 +5875,7 @@ func (w *ServerInterfaceWrapper) DeleteWebhook(ctx echo.Context) error {
 func (w *ServerInterfaceWrapper) GetWebhook(ctx echo.Context) error {
 	var err error
 	// ------------- Path parameter "id" -------------
-	var id IDPath
+	var id WebhookPath
 
 	err = runtime.BindStyledParameterWithOptions("simple", "id", ctx.Param("id"), &id, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationPath, Explode: false, Required: true, Type: "string", Format: "", ValueIsUnescaped: ctx.Request().URL.RawPath == ""})
 	if err != nil {
@@ -5798,7 +5891,7 @@ func (w *ServerInterfaceWrapper) GetWebhook(ctx echo.Context) error {
 func (w *ServerInterfaceWrapper) UpdateWebhook(ctx echo.Context) error {
 	var err error
 	// ------------- Path parameter "id" -------------
-	var id IDPath
+	var id WebhookPath
 
 	err = runtime.BindStyledParameterWithOptions("simple", "id", ctx.Param("id"), &id, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationPath, Explode: false, Required: true, Type: "string", Format: "", ValueIsUnescaped: ctx.Request().URL.RawPath == ""})
 	if err != nil {
@@ -5810,11 +5903,36 @@ func (w *ServerInterfaceWrapper) UpdateWebhook(ctx echo.Context) error {
 	return err
 }
 
+// PutWebhook converts echo context to params.
+func (w *ServerInterfaceWrapper) PutWebhook(ctx echo.Context) error {
+	var err error
+	// ------------- Path parameter "id" -------------
+	var id WebhookPath
+
+	err = runtime.BindStyledParameterWithOptions("simple", "id", ctx.Param("id"), &id, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationPath, Explode: false, Required: true, Type: "string", Format: "", ValueIsUnescaped: ctx.Request().URL.RawPath == ""})
+	if err != nil {
+		return echo.NewHTTPError(http.StatusBadRequest, fmt.Sprintf("Invalid format for parameter id: %s", err))
+	}
+
+	// Parameter object where we will unmarshal all parameters from the context
+	var params PutWebhookParams
+	// ------------- Optional query parameter "dry_run" -------------
+
+	err = runtime.BindQueryParameterWithOptions("form", true, false, "dry_run", ctx.QueryParams(), &params.DryRun, runtime.BindQueryParameterOptions{Type: "boolean", Format: ""})
+	if err != nil {
+		return echo.NewHTTPError(http.StatusBadRequest, fmt.Sprintf("Invalid format for parameter dry_run: %s", err))
+	}
+
+	// Invoke the callback with all the unmarshaled arguments
+	err = w.Handler.PutWebhook(ctx, id, params)
+	return err
+}
+
 // ListDeliveries converts echo context to params.
 func (w *ServerInterfaceWrapper) ListDeliveries(ctx echo.Context) error {
 	var err error
 	// ------------- Path parameter "id" -------------
-	var id IDPath
+	var id WebhookPath
 
 	err = runtime.BindStyledParameterWithOptions("simple", "id", ctx.Param("id"), &id, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationPath, Explode: false, Required: true, Type: "string", Format: "", ValueIsUnescaped: ctx.Request().URL.RawPath == ""})
 	if err != nil {
@@ -5853,7 +5971,7 @@ func (w *ServerInterfaceWrapper) ListDeliveries(ctx echo.Context) error {
 func (w *ServerInterfaceWrapper) RotateWebhookSecret(ctx echo.Context) error {
 	var err error
 	// ------------- Path parameter "id" -------------
-	var id IDPath
+	var id WebhookPath
 
 	err = runtime.BindStyledParameterWithOptions("simple", "id", ctx.Param("id"), &id, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationPath, Explode: false, Required: true, Type: "string", Format: "", ValueIsUnescaped: ctx.Request().URL.RawPath == ""})
 	if err != nil {
@@ -5869,7 +5987,7 @@ func (w *ServerInterfaceWrapper) RotateWebhookSecret(ctx echo.Context) error {
 func (w *ServerInterfaceWrapper) TestWebhook(ctx echo.Context) error {
 	var err error
 	// ------------- Path parameter "id" -------------
-	var id IDPath
+	var id WebhookPath
 
 	err = runtime.BindStyledParameterWithOptions("simple", "id", ctx.Param("id"), &id, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationPath, Explode: false, Required: true, Type: "string", Format: "", ValueIsUnescaped: ctx.Request().URL.RawPath == ""})
 	if err != nil {
@@ -5878,6 +5996,31 @@ func (w *ServerInterfaceWrapper) TestWebhook(ctx echo.Context) error {
 
 	// Invoke the callback with all the unmarshaled arguments
 	err = w.Handler.TestWebhook(ctx, id)
+	return err
+}
+
+// ListWorkloads converts echo context to params.
+func (w *ServerInterfaceWrapper) ListWorkloads(ctx echo.Context) error {
+	var err error
+
+	// Parameter object where we will unmarshal all parameters from the context
+	var params ListWorkloadsParams
+	// ------------- Optional query parameter "limit" -------------
+
+	err = runtime.BindQueryParameterWithOptions("form", true, false, "limit", ctx.QueryParams(), &params.Limit, runtime.BindQueryParameterOptions{Type: "integer", Format: ""})
+	if err != nil {
+		return echo.NewHTTPError(http.StatusBadRequest, fmt.Sprintf("Invalid format for parameter limit: %s", err))
+	}
+
+	// ------------- Optional query parameter "cursor" -------------
+
+	err = runtime.BindQueryParameterWithOptions("form", true, false, "cursor", ctx.QueryParams(), &params.Cursor, runtime.BindQueryParameterOptions{Type: "string", Format: ""})
+	if err != nil {
+		return echo.NewHTTPError(http.StatusBadRequest, fmt.Sprintf("Invalid format for parameter cursor: %s", err))
+	}
+
+	// Invoke the callback with all the unmarshaled arguments
+	err = w.Handler.ListWorkloads(ctx, params)
 	return err
 }
 
@@ -6736,9 +6879,11 @@ func RegisterHandlersWithOptions(router EchoRouter, si ServerInterface, options 
 	router.DELETE(options.BaseURL+"/v1/webhooks/:id", wrapper.DeleteWebhook, options.OperationMiddlewares["deleteWebhook"]...)
 	router.GET(options.BaseURL+"/v1/webhooks/:id", wrapper.GetWebhook, options.OperationMiddlewares["getWebhook"]...)
 	router.PATCH(options.BaseURL+"/v1/webhooks/:id", wrapper.UpdateWebhook, options.OperationMiddlewares["updateWebhook"]...)
+	router.PUT(options.BaseURL+"/v1/webhooks/:id", wrapper.PutWebhook, options.OperationMiddlewares["putWebhook"]...)
 	router.GET(options.BaseURL+"/v1/webhooks/:id/deliveries", wrapper.ListDeliveries, options.OperationMiddlewares["listDeliveries"]...)
 	router.POST(options.BaseURL+"/v1/webhooks/:id/rotate-secret", wrapper.RotateWebhookSecret, options.OperationMiddlewares["rotateWebhookSecret"]...)
 	router.POST(options.BaseURL+"/v1/webhooks/:id/test", wrapper.TestWebhook, options.OperationMiddlewares["testWebhook"]...)
+	router.GET(options.BaseURL+"/v1/workloads", wrapper.ListWorkloads, options.OperationMiddlewares["listWorkloads"]...)
 	router.DELETE(options.BaseURL+"/v1/workloads/:group", wrapper.DeleteWorkload, options.OperationMiddlewares["deleteWorkload"]...)
 	router.GET(options.BaseURL+"/v1/workloads/:group", wrapper.GetWorkload, options.OperationMiddlewares["getWorkload"]...)
 	router.PUT(options.BaseURL+"/v1/workloads/:group", wrapper.PutWorkload, options.OperationMiddlewares["putWorkload"]...)
@@ -8480,7 +8625,7 @@ func (response CreateWebhook201JSONResponse) VisitCreateWebhookResponse(w http.R
 }
 
 type DeleteWebhookRequestObject struct {
-	ID IDPath `json:"id"`
+	ID WebhookPath `json:"id"`
 }
 
 type DeleteWebhookResponseObject interface {
@@ -8496,7 +8641,7 @@ func (response DeleteWebhook204Response) VisitDeleteWebhookResponse(w http.Respo
 }
 
 type GetWebhookRequestObject struct {
-	ID IDPath `json:"id"`
+	ID WebhookPath `json:"id"`
 }
 
 type GetWebhookResponseObject interface {
@@ -8518,7 +8663,7 @@ func (response GetWebhook200JSONResponse) VisitGetWebhookResponse(w http.Respons
 }
 
 type UpdateWebhookRequestObject struct {
-	ID   IDPath `json:"id"`
+	ID   WebhookPath `json:"id"`
 	Body *UpdateWebhookJSONRequestBody
 }
 
@@ -8540,8 +8685,32 @@ func (response UpdateWebhook200JSONResponse) VisitUpdateWebhookResponse(w http.R
 	return err
 }
 
+type PutWebhookRequestObject struct {
+	ID     WebhookPath `json:"id"`
+	Params PutWebhookParams
+	Body   *PutWebhookJSONRequestBody
+}
+
+type PutWebhookResponseObject interface {
+	VisitPutWebhookResponse(w http.ResponseWriter) error
+}
+
+type PutWebhook200JSONResponse WebhookChange
+
+func (response PutWebhook200JSONResponse) VisitPutWebhookResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/json")
+	w.WriteHeader(200)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
 type ListDeliveriesRequestObject struct {
-	ID     IDPath `json:"id"`
+	ID     WebhookPath `json:"id"`
 	Params ListDeliveriesParams
 }
 
@@ -8564,7 +8733,7 @@ func (response ListDeliveries200JSONResponse) VisitListDeliveriesResponse(w http
 }
 
 type RotateWebhookSecretRequestObject struct {
-	ID   IDPath `json:"id"`
+	ID   WebhookPath `json:"id"`
 	Body *RotateWebhookSecretJSONRequestBody
 }
 
@@ -8587,7 +8756,7 @@ func (response RotateWebhookSecret200JSONResponse) VisitRotateWebhookSecretRespo
 }
 
 type TestWebhookRequestObject struct {
-	ID IDPath `json:"id"`
+	ID WebhookPath `json:"id"`
 }
 
 type TestWebhookResponseObject interface {
@@ -8612,6 +8781,28 @@ func (response TestWebhook202JSONResponse) VisitTestWebhookResponse(w http.Respo
 	w.Header().Set("Content-Type", "application/json")
 	w.Header().Set("Location", fmt.Sprint(response.Headers.Location))
 	w.WriteHeader(202)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type ListWorkloadsRequestObject struct {
+	Params ListWorkloadsParams
+}
+
+type ListWorkloadsResponseObject interface {
+	VisitListWorkloadsResponse(w http.ResponseWriter) error
+}
+
+type ListWorkloads200JSONResponse WorkloadList
+
+func (response ListWorkloads200JSONResponse) VisitListWorkloadsResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := json.NewEncoder(&buf).Encode(response); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/json")
+	w.WriteHeader(200)
 	_, err := buf.WriteTo(w)
 	return err
 }
@@ -9537,6 +9728,9 @@ type StrictServerInterface interface {
 	// UpdateWebhook Change a webhook
 	// (PATCH /v1/webhooks/{id})
 	UpdateWebhook(ctx context.Context, request UpdateWebhookRequestObject) (UpdateWebhookResponseObject, error)
+	// PutWebhook Register or replace a webhook by its name
+	// (PUT /v1/webhooks/{id})
+	PutWebhook(ctx context.Context, request PutWebhookRequestObject) (PutWebhookResponseObject, error)
 	// ListDeliveries List a webhook's deliveries
 	// (GET /v1/webhooks/{id}/deliveries)
 	ListDeliveries(ctx context.Context, request ListDeliveriesRequestObject) (ListDeliveriesResponseObject, error)
@@ -9546,6 +9740,9 @@ type StrictServerInterface interface {
 	// TestWebhook Send a test event
 	// (POST /v1/webhooks/{id}/test)
 	TestWebhook(ctx context.Context, request TestWebhookRequestObject) (TestWebhookResponseObject, error)
+	// ListWorkloads List the groups that have a workload
+	// (GET /v1/workloads)
+	ListWorkloads(ctx context.Context, request ListWorkloadsRequestObject) (ListWorkloadsResponseObject, error)
 	// DeleteWorkload Delete a workload
 	// (DELETE /v1/workloads/{group})
 	DeleteWorkload(ctx context.Context, request DeleteWorkloadRequestObject) (DeleteWorkloadResponseObject, error)
@@ -11670,7 +11867,7 @@ func (sh *strictHandler) CreateWebhook(ctx echo.Context) error {
 }
 
 // DeleteWebhook operation middleware
-func (sh *strictHandler) DeleteWebhook(ctx echo.Context, id IDPath) error {
+func (sh *strictHandler) DeleteWebhook(ctx echo.Context, id WebhookPath) error {
 	var request DeleteWebhookRequestObject
 
 	request.ID = id
@@ -11695,7 +11892,7 @@ func (sh *strictHandler) DeleteWebhook(ctx echo.Context, id IDPath) error {
 }
 
 // GetWebhook operation middleware
-func (sh *strictHandler) GetWebhook(ctx echo.Context, id IDPath) error {
+func (sh *strictHandler) GetWebhook(ctx echo.Context, id WebhookPath) error {
 	var request GetWebhookRequestObject
 
 	request.ID = id
@@ -11720,7 +11917,7 @@ func (sh *strictHandler) GetWebhook(ctx echo.Context, id IDPath) error {
 }
 
 // UpdateWebhook operation middleware
-func (sh *strictHandler) UpdateWebhook(ctx echo.Context, id IDPath) error {
+func (sh *strictHandler) UpdateWebhook(ctx echo.Context, id WebhookPath) error {
 	var request UpdateWebhookRequestObject
 
 	request.ID = id
@@ -11767,8 +11964,57 @@ func (sh *strictHandler) UpdateWebhook(ctx echo.Context, id IDPath) error {
 	return nil
 }
 
+// PutWebhook operation middleware
+func (sh *strictHandler) PutWebhook(ctx echo.Context, id WebhookPath, params PutWebhookParams) error {
+	var request PutWebhookRequestObject
+
+	request.ID = id
+	request.Params = params
+
+	var body PutWebhookJSONRequestBody
+	var err error
+	if binder, ok := ctx.Echo().Binder.(*echo.DefaultBinder); ok {
+		// A request validator built on kin-openapi's openapi3filter with
+		// KeepValidatedValue leaves the value it validated on the body. Bind
+		// that value, matching member names exactly, so the handler receives
+		// what was validated instead of a second, case-insensitive decode.
+		// Otherwise bind only the request body, so that path and query
+		// parameters are not also bound into the body struct.
+		if vb, ok := ctx.Request().Body.(interface{ ValidatedValue() any }); !ok || runtime.BindJSONValue(vb.ValidatedValue(), &body) != nil {
+			err = binder.BindBody(ctx, &body)
+		}
+	} else {
+		// A custom binder is installed on the Echo instance; defer to it
+		// entirely, since echo.Binder does not expose body-only binding and
+		// the binder may do more than decode (for example call ctx.Validate).
+		err = ctx.Bind(&body)
+	}
+	if err != nil {
+		return err
+	}
+	request.Body = &body
+
+	handler := func(ctx echo.Context, request interface{}) (interface{}, error) {
+		return sh.ssi.PutWebhook(ctx.Request().Context(), request.(PutWebhookRequestObject))
+	}
+	for _, middleware := range sh.middlewares {
+		handler = middleware(handler, "PutWebhook")
+	}
+
+	response, err := handler(ctx, request)
+
+	if err != nil {
+		return err
+	} else if validResponse, ok := response.(PutWebhookResponseObject); ok {
+		return validResponse.VisitPutWebhookResponse(ctx.Response())
+	} else if response != nil {
+		return fmt.Errorf("unexpected response type: %T", response)
+	}
+	return nil
+}
+
 // ListDeliveries operation middleware
-func (sh *strictHandler) ListDeliveries(ctx echo.Context, id IDPath, params ListDeliveriesParams) error {
+func (sh *strictHandler) ListDeliveries(ctx echo.Context, id WebhookPath, params ListDeliveriesParams) error {
 	var request ListDeliveriesRequestObject
 
 	request.ID = id
@@ -11794,7 +12040,7 @@ func (sh *strictHandler) ListDeliveries(ctx echo.Context, id IDPath, params List
 }
 
 // RotateWebhookSecret operation middleware
-func (sh *strictHandler) RotateWebhookSecret(ctx echo.Context, id IDPath) error {
+func (sh *strictHandler) RotateWebhookSecret(ctx echo.Context, id WebhookPath) error {
 	var request RotateWebhookSecretRequestObject
 
 	request.ID = id
@@ -11845,7 +12091,7 @@ func (sh *strictHandler) RotateWebhookSecret(ctx echo.Context, id IDPath) error 
 }
 
 // TestWebhook operation middleware
-func (sh *strictHandler) TestWebhook(ctx echo.Context, id IDPath) error {
+func (sh *strictHandler) TestWebhook(ctx echo.Context, id WebhookPath) error {
 	var request TestWebhookRequestObject
 
 	request.ID = id
@@ -11863,6 +12109,31 @@ func (sh *strictHandler) TestWebhook(ctx echo.Context, id IDPath) error {
 		return err
 	} else if validResponse, ok := response.(TestWebhookResponseObject); ok {
 		return validResponse.VisitTestWebhookResponse(ctx.Response())
+	} else if response != nil {
+		return fmt.Errorf("unexpected response type: %T", response)
+	}
+	return nil
+}
+
+// ListWorkloads operation middleware
+func (sh *strictHandler) ListWorkloads(ctx echo.Context, params ListWorkloadsParams) error {
+	var request ListWorkloadsRequestObject
+
+	request.Params = params
+
+	handler := func(ctx echo.Context, request interface{}) (interface{}, error) {
+		return sh.ssi.ListWorkloads(ctx.Request().Context(), request.(ListWorkloadsRequestObject))
+	}
+	for _, middleware := range sh.middlewares {
+		handler = middleware(handler, "ListWorkloads")
+	}
+
+	response, err := handler(ctx, request)
+
+	if err != nil {
+		return err
+	} else if validResponse, ok := response.(ListWorkloadsResponseObject); ok {
+		return validResponse.VisitListWorkloadsResponse(ctx.Response())
 	} else if response != nil {
 		return fmt.Errorf("unexpected response type: %T", response)
 	}

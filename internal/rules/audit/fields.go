@@ -93,7 +93,7 @@ func allFields(record any) (objectKey, fields) {
 }
 
 func workloadFields(w *state.Workload) fields {
-	f := fields{"subscriptions": w.Subscriptions}
+	f := fields{"subscriptions": w.Subscriptions, "source": w.Source}
 	for _, setting := range model.WorkloadSettings() {
 		value := setting.Value(&w.Workload)
 		switch d := value.(type) {
@@ -161,7 +161,7 @@ func webhookFields(w *state.Webhook) fields {
 		return nil
 	}
 	f := fields{
-		"url": redacted{w.URL, notify.PublicURL(w)}, "format": string(w.Format),
+		"url": redacted{w.URL, notify.PublicURL(w)}, "format": string(w.Format), "name": w.Name, "source": w.Source,
 		"event_types": w.EventTypes, "groups": w.Groups, "description": w.Description, "enabled": w.Enabled,
 		"secret": redact(w.Secret), "routing_key": redact(w.RoutingKey), "old_secret_expires_at": w.OldSecretUntil,
 	}

@@ -44,7 +44,7 @@ func AnnounceBrokenWebhooks(d *state.Draft) {
 // WhyBroken explains a webhook's alarm, or returns "" if it has none. It includes neither the URL nor an error text,
 // which may contain the URL.
 func WhyBroken(w *state.Webhook) string {
-	subject := fmt.Sprintf("The %s webhook %s", cmp.Or(w.Format, "JSON"), w.ID)
+	subject := fmt.Sprintf("The %s webhook %s", cmp.Or(w.Format, "JSON"), cmp.Or(w.Name, w.ID))
 	if w.OfTeam {
 		subject += " of the team of " + w.Owner()
 	}

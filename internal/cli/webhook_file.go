@@ -1,0 +1,152 @@
+package cli
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+
+	"go.yaml.in/yaml/v3"
+
+	"github.com/coordsvc/coordsvc/client/rest"
+	"github.com/coordsvc/coordsvc/internal/model/spelling"
+)
+
+// webhookKey makes a document a webhook. Its value is the webhook's name.
+const webhookKey = "webhook"
+
+// webhookDeclaration is a webhook of a file, with the values of its variables.
+type webhookDeclaration struct {
+	origin
+
+	name    string
+	request rest.WebhookRequest
+}
+
+type webhookDocument struct {
+	Name        string            `yaml:"webhook"`
+	URL         string            `yaml:"url"`
+	Format      string            `yaml:"format"`
+	Groups      *[]string         `yaml:"groups"`
+	EventTypes  *[]string         `yaml:"event_types"`
+	Headers     map[string]string `yaml:"headers"`
+	RoutingKey  string            `yaml:"routing_key"`
+	Secret      string            `yaml:"secret"`
+	Template    string            `yaml:"template"`
+	RemindEvery *fileDuration     `yaml:"remind_every"`
+	Concurrency *int              `yaml:"concurrency"`
+	Enabled     *bool             `yaml:"enabled"`
+	Description string            `yaml:"description"`
+	// Unknown has all other keys.
+	Unknown map[string]yaml.Node `yaml:",inline"`
+}
+
+const webhookExample = `  webhook: chat                # its name
+  url: ${SLACK_URL}
+  format: slack                # or teams, pagerduty, template, ping; without it, the events as JSON
+  groups: [orders]             # the default is all groups
+
+A webhook may also have event_types, headers, routing_key, secret, template, remind_every, concurrency,
+enabled and description. In url, headers, routing_key, secret and template, ${NAME} is an environment
+variable, ${file:PATH} the content of a file, and $$ a dollar sign.`
+
+func (r *setupReader) readWebhook(o origin) (webhookDeclaration, error) {
+	var doc webhookDocument
+	if err := o.node.Decode(&doc); err != nil {
+		return webhookDeclaration{}, explainYAML(o.file, err)
+	}
+	wrong := doc.check(o)
+	expand := func(key, text string) string {
+		value, err := r.expand(text, filepath.Dir(o.file))
+		if err != nil {
+			wrong = append(wrong, fmt.Errorf("%s: %w", o.at(key), err))
+		}
+		return value
+	}
+	request := rest.WebhookRequest{
+		URL: expand("url", doc.URL), Format: nonBlank(doc.Format), Groups: doc.Groups, EventTypes: doc.EventTypes,
+		RoutingKey: nonBlank(expand("routing_key", doc.RoutingKey)), Secret: nonBlank(expand("secret", doc.Secret)),
+		Template: nonBlank(expand("template", doc.Template)), RemindEverySeconds: (*float64)(doc.RemindEvery),
+		Concurrency: doc.Concurrency, Enabled: doc.Enabled, Description: nonBlank(doc.Description),
+	}
+	for _, name := range slices.Sorted(maps.Keys(doc.Headers)) {
+		doc.Headers[name] = expand("headers", doc.Headers[name])
+		request.Headers = &doc.Headers
+	}
+	return webhookDeclaration{o, strings.TrimSpace(doc.Name), request}, errors.Join(wrong...)
+}
+
+// check finds the mistakes that the service could not notice.
+func (doc *webhookDocument) check(o origin) (wrong []error) {
+	known := strings.Fields("url format groups event_types headers routing_key secret template remind_every " +
+		"concurrency enabled description")
+	for _, key := range slices.Sorted(maps.Keys(doc.Unknown)) {
+		hint := "; see `coordsvc apply --help`"
+		if meant := spelling.NearMiss(key, known); meant != "" {
+			hint = " (did you mean " + meant + "?)"
+		}
+		wrong = append(wrong, fmt.Errorf("%s: a webhook has no setting %s%s", o.at(key), key, hint))
+	}
+	if strings.TrimSpace(doc.Name) == "" {
+		wrong = append(wrong, fmt.Errorf("%s: a webhook needs its name, as in `webhook: chat`", o.at(webhookKey)))
+	}
+	if o.index("groups") < 0 {
+		return wrong
+	}
+	if doc.Groups == nil || len(*doc.Groups) == 0 { // as when its last item was commented out
+		return append(wrong, fmt.Errorf("%s: groups is empty; leave it out to get the events of all groups", o.at("groups")))
+	}
+	return append(wrong, refuseVariables(o, "groups", *doc.Groups...))
+}
+
+func refuseVariables(o origin, key string, values ...string) error {
+	if strings.Contains(strings.Join(values, " "), "${") {
+		return fmt.Errorf("%s: %s cannot have a variable", o.at(key), key)
+	}
+	return nil
+}
+
+// unclosedVariable matches what os.Expand would drop without a word.
+var unclosedVariable = regexp.MustCompile(`\$\{([^}]*$|\})`)
+
+// expand replaces the variables and the files in a value. An empty variable counts as missing, because that is what
+// pipelines pass for an unknown secret.
+func (r *setupReader) expand(text, directory string) (string, error) {
+	var wrong []error
+	if unclosedVariable.MatchString(strings.ReplaceAll(text, "$$", "")) {
+		wrong = append(wrong, errors.New("write a variable as ${NAME}, and a dollar sign as $$"))
+	}
+	expanded := os.Expand(text, func(name string) string {
+		if name == "$" {
+			return name
+		}
+		value, err := r.lookUp(name, directory)
+		wrong = append(wrong, err)
+		return value
+	})
+	return strings.TrimSpace(expanded), errors.Join(wrong...)
+}
+
+func (r *setupReader) lookUp(name, directory string) (string, error) {
+	path, isFile := strings.CutPrefix(name, "file:")
+	if !isFile {
+		value := strings.TrimSpace(r.getenv(name))
+		if value == "" {
+			return "", fmt.Errorf("the variable %s is not set, or is empty", name)
+		}
+		return value, nil
+	}
+	if path = strings.TrimSpace(path); !filepath.IsAbs(path) {
+		path = filepath.Join(directory, path)
+	}
+	r.included = append(r.included, path)
+	text, err := readText(path, strings.NewReader(""))
+	if text = strings.TrimSpace(text); err == nil && text == "" {
+		err = fmt.Errorf("%s is empty", path)
+	}
+	return text, err
+}
