@@ -11,7 +11,7 @@ import (
 )
 
 // guide matches the pages that a user reads. The others are looked up.
-var guide = regexp.MustCompile(`^(clients/\w+/)?README|^docs/(concepts|watch|tutorial|work-does-not-run|workers/|run/)`)
+var guide = regexp.MustCompile(`^(clients/\w+/)?README|^docs/(concepts|watch|deploys|tutorial|work-does-not-run|workers/|run/)`)
 
 func TestGuidesShowOutput(t *testing.T) {
 	t.Parallel()

@@ -29,6 +29,8 @@ nav:
       - docs/concepts.md
       - docs/watch.md
       - docs/replacements.md
+      - docs/deploys.md
+      - docs/run/alarms.md
       - docs/tutorial.md
   - Write a worker:
       - Go: docs/workers/go.md
@@ -52,7 +54,6 @@ nav:
       - docs/run/replicas.md
       - docs/run/consul-and-rabbitmq.md
       - docs/run/rollouts.md
-      - docs/run/alarms.md
       - docs/run/backup.md
       - docs/work-does-not-run.md
       - docs/run/dashboard.md

@@ -5806,6 +5806,9 @@ components:
             Null while it is open. The bad ends are `failed` and `crashed`. The others are `moved`, `drained`, `paused`,
             `removed`, `restarted`, `forced` and `cut_off`. If a process that seemed to have crashed returns, `cut_off`
             replaces `crashed`. More may be added.
+        worker_end:
+          type: string
+          description: How the worker's process ended, if that ended the run, as `stopped`, `crashed` or `stale`. More may be added.
         detail: {type: string, nullable: true, description: 'The handler''s error, or the cause of the move; at most 200 bytes.'}
         logs_url: {type: string, description: 'The address of its logs, if the workload has a `logs_url`.'}
     PlacementList:
@@ -6905,6 +6908,7 @@ components:
         version: {type: string, description: 'The worker''s label `version`, in `run.failed` and `rollout.judged`.'}
         end: {type: string, description: 'In `run.failed`: `failed` or `crashed`. More may be added.'}
         detail: {type: string, description: 'The error of the first handler, in `run.failed`. In `subscription.orphaned`, the crashes, a job, the flapping or the refused heartbeats that have caused it.'}
+        worker_end: {type: string, description: 'In `run.failed`, if the worker''s process has ended: `crashed` or `stale`. More may be added.'}
         verdict: {type: string, description: 'In `rollout.judged`: `complete`, `failing` or `abandoned`. More may be added.'}
         crash_loop: {type: boolean, description: 'True in a `subscription.orphaned` about workers that keep crashing.'}
         swings: {type: integer, minimum: 0, description: 'The number of recoveries from staleness, in `peer.flapping`.'}

@@ -1116,6 +1116,9 @@ type EventData struct {
 	// Version The worker's label `version`, in `run.failed` and `rollout.judged`.
 	Version   *string `json:"version,omitempty"`
 	WebhookID *string `json:"webhook_id,omitempty"`
+
+	// WorkerEnd In `run.failed`, if the worker's process has ended: `crashed` or `stale`. More may be added.
+	WorkerEnd *string `json:"worker_end,omitempty"`
 }
 
 // EventList defines model for EventList.
@@ -2616,6 +2619,9 @@ type Run struct {
 
 	// Version The worker's label `version`.
 	Version *string `json:"version"`
+
+	// WorkerEnd How the worker's process ended, if that ended the run, as `stopped`, `crashed` or `stale`. More may be added.
+	WorkerEnd *string `json:"worker_end,omitempty"`
 }
 
 // Selection defines model for Selection.

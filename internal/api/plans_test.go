@@ -35,7 +35,7 @@ func TestCreatePlan_APlanIsMadeReadAndApplied(t *testing.T) {
 	require.Len(t, plan.Choices, 2)
 	assert.Equal(t, "eu", plan.Choices[0].Subscription)
 	assert.Equal(t, "here", plan.Choices[0].Target)
-	assert.Equal(t, "it serves the fewest subscriptions of all: 0", plan.Choices[0].Reason)
+	assert.Equal(t, "it runs the fewest subscriptions of all: 0", plan.Choices[0].Reason)
 	assert.Nil(t, plan.AppliedAt)
 	assert.Empty(t, plan.AssignmentIDs)
 	assert.JSONEq(t, string(made.body), string(h.want(200, "GET", "/v1/plans/"+plan.ID, nil).body))
@@ -53,7 +53,7 @@ func TestCreatePlan_APlanIsMadeReadAndApplied(t *testing.T) {
 	h.do("POST", "/v1/heartbeats", `{"instance_id":"another","group":"orders"}`)
 	p := h.want(409, "POST", "/v1/plans/"+plan.ID+"/apply", nil).problem(t)
 	assert.Equal(t, "urn:coordsvc:problem:plan-changed", p.Type)
-	assert.Contains(t, p.Detail, "peers joined or left")
+	assert.Contains(t, p.Detail, "workers joined or left")
 }
 
 func TestCreatePlan_APlanThatCannotBeIsRefused(t *testing.T) {

@@ -157,7 +157,8 @@ func runBody(r query.Run) apigen.Run {
 	return apigen.Run{
 		InstanceID: r.ID, Version: orNull(r.Version), FencingToken: toInt64(r.GivenToken()),
 		GrantedAt: responseTime(r.GrantedAt), ReadyAt: timeOrNull(r.ReadyAt), EndedAt: timeOrNull(r.EndedAt),
-		End: orNull(string(r.End)), Detail: orNull(r.Detail), LogsURL: orNull(r.LogsURL),
+		End: orNull(string(r.End)), WorkerEnd: orNull(string(r.WorkerEnding())),
+		Detail: orNull(r.Detail), LogsURL: orNull(r.LogsURL),
 	}
 }
 

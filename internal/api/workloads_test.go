@@ -44,7 +44,7 @@ func tourWorkloads(h *harness) {
 
 	var explanation apigen.Explanation
 	h.want(200, "GET", path+"/explanation?subscription="+list.Items[0].Subscription, nil).decode(t, &explanation)
-	assert.Contains(t, explanation.Summary, "It is serving on ")
+	assert.Contains(t, explanation.Summary, "It is running on ")
 	assert.Equal(t, "is its owner", *explanation.Workers[0].Objection)
 	h.want(200, "GET", path+"/explanation", nil).decode(t, &explanation)
 	assert.Equal(t, "The loads are even enough.", explanation.Summary)

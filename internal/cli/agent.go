@@ -88,7 +88,7 @@ handed its work back, and with 4 if it cannot reach coordsvc for the workload's 
 	flags.IntVar(&o.Worker.Capacity, "capacity", 0,
 		"with --each, the most subscriptions that this agent takes")
 	flags.BoolVar(&o.Prepare, "prepare", false,
-		"like --staged, but let the program load while the old owner still serves")
+		"like --staged, but let the program load while the old owner still runs it")
 	flags.BoolVar(&o.Worker.Staged, "staged", false,
 		"with --each, count a program as starting until it posts to /ready or /progress")
 	parse.DurationVar(flags, &o.ReadyAfter, "ready-after", 0, "with --each or --all, treat a program as ready after this time")

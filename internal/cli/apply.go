@@ -26,7 +26,10 @@ func applyCommand(s *streams) *cobra.Command {
 		Long: `Make the workloads and webhooks match YAML or JSON files, or a directory of them. Within a file, separate
 the objects with ---. If any object is invalid, nothing changes. An omitted setting gets its default.
 
-` + workloadExample() + `
+  group: orders
+  subscriptions: ["invoices-{0..15}", stock]
+` + exampleSettings() + `
+Only group and subscriptions are required, and that list may be empty.
 
 ` + webhookExample,
 		Example: `  coordsvc apply -f coordsvc/ --dry-run
@@ -38,20 +41,12 @@ func workloadApplyCommand(s *streams) *cobra.Command {
 	f := &applyFlags{client: &clientFlags{streams: s}, applyOptions: applyOptions{onlyWorkloads: true}}
 	cmd := f.command(&cobra.Command{
 		Use: "apply -f PATH", Short: "Declare the workloads of YAML or JSON files",
-		Long: `Declare workloads as coordsvc apply does, and leave the webhooks alone. This example shows the defaults:
-
-` + workloadExample(),
+		Long: `Declare workloads as coordsvc apply does, and leave the webhooks alone. The help of that command has an
+example with every setting.`,
 	})
 	cmd.Flags().StringVar(&f.group, "group", "",
 		"apply only this group, which is also the default for a workload without a group")
 	return cmd
-}
-
-func workloadExample() string {
-	return `  group: orders
-  subscriptions: ["invoices-{0..15}", stock]
-` + exampleSettings() + `
-Only group and subscriptions are required, and that list may be empty.`
 }
 
 func (f *applyFlags) command(cmd *cobra.Command) *cobra.Command {

@@ -42,7 +42,7 @@ worker keeps any subscription that no other worker can take.`,
 	}
 	cmd.Flags().StringVar(&group, "group", "", `the worker's group (default "default")`)
 	cmd.Flags().StringVar(&reason, "reason", "", "the reason, for other operators")
-	wait.register(cmd, "other workers serve all its subscriptions")
+	wait.register(cmd, "other workers run all its subscriptions")
 	client.register(cmd)
 	return cmd
 }
@@ -70,7 +70,7 @@ func checkEmptied(ctx context.Context, client *clientFlags, before *rest.Peer) e
 	for _, item := range missing {
 		x := item.value
 		if x.Phase != "serving" && slices.Contains(before.Subscriptions, x.Subscription) {
-			return pending("%s has stopped %s, but no other worker serves it yet", id, x.Subscription)
+			return pending("%s has stopped %s, but no other worker runs it yet", id, x.Subscription)
 		}
 	}
 	client.printf("%s has no subscriptions\n", id)

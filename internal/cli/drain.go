@@ -47,7 +47,7 @@ func drainCommand(s *streams) *cobra.Command {
 			return wait.await(cmd, client, func(ctx context.Context) error {
 				err := checkLeft(ctx, client, &before, notKnownToHaveEnded)
 				if err == nil {
-					client.printf("%s has left\n", id)
+					client.printf("%s has stopped\n", id)
 				}
 				return err
 			})
@@ -55,7 +55,7 @@ func drainCommand(s *streams) *cobra.Command {
 	}
 	cmd.Flags().StringVar(&group, "group", "", `the worker's group (default "default")`)
 	cmd.Flags().StringVar(&reason, "reason", "", "the reason, which the worker receives")
-	wait.register(cmd, "the worker has left")
+	wait.register(cmd, "the worker has stopped")
 	client.register(cmd)
 	return cmd
 }

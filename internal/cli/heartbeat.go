@@ -22,7 +22,7 @@ func (p *peerFlags) register(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&p.incarnation, "incarnation", "",
 		"a value that is new at each start of the process, such as its start time")
 	cmd.Flags().StringArrayVar(&p.subscriptions, "subscription", nil,
-		"a subscription that the worker serves; repeat for more")
+		"a subscription that the worker runs; repeat for more")
 	cmd.Flags().BoolVar(&p.noSubscriptions, "no-subscriptions", false,
 		"report an empty list of subscriptions, instead of omitting it")
 	cmd.Flags().Int64Var(&p.inFlight, "in-flight-count", 0,

@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"net/url"
 	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -135,7 +136,7 @@ func printOrphans(client *clientFlags, all []orphan) error {
 	for i := range listed {
 		o := &listed[i].value
 		rows = append(rows, []any{
-			o.Group, o.Subscription, o.InstanceID, o.Cause, timestamp(&o.OpenedAt), o.ID, orphanNote(o),
+			o.Group, o.Subscription, o.InstanceID, causeWord(o), timestamp(&o.OpenedAt), o.ID, orphanNote(o),
 		})
 	}
 	client.printf("%s", rows)
@@ -160,7 +161,7 @@ func orphanNote(o *rest.Orphan) string {
 	case o.DismissReason != nil:
 		return "dismissed: " + *o.DismissReason
 	case o.Resolution != nil:
-		return string(*o.Resolution)
+		return strings.ReplaceAll(string(*o.Resolution), "_", " ")
 	case o.Claim != nil:
 		return "claimed by " + o.Claim.InstanceID
 	case o.HeldUntil != nil:

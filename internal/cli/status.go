@@ -3,6 +3,7 @@ package cli
 import (
 	"context"
 	"errors"
+	"fmt"
 	"net/url"
 	"slices"
 	"strconv"
@@ -139,25 +140,22 @@ func printGroups(ctx context.Context, client *clientFlags, names []string) (*res
 	return &rest.Summary{Groups: groups}, client.printJSON(map[string]any{"groups": all})
 }
 
-// groupTable returns the table of groups. New columns must go at the end, because scripts select them by position.
 func groupTable(all []rest.GroupSummary) table {
 	groups := table{{
-		"GROUP", "HEALTHY", "DRAINING", "STALE", "SERVED", "MISSING", "UNSERVED", "PAUSED", "ORPHANS",
-		"CAN LOSE", state.heading("HEALTH"), remark.heading("REASON"),
+		"GROUP", "HEALTHY", "DRAINING", "STALE", "RUNNING", "CAN LOSE", state.heading("HEALTH"), remark.heading("REASON"),
 	}}
 	for i := range all {
 		g := &all[i]
 		h := wire.Value(g.Health)
-		work := []any{"", "", "", ""}
-		if t := h.Tally; t != nil && h.Total > 0 {
-			work = []any{h.Working, t.WithoutWorker + t.Unserved, t.Unserved, t.Paused}
+		running, canLose := "", ""
+		if h.Tally != nil && h.Total > 0 {
+			running = fmt.Sprintf("%d of %d", runningCount(&h), h.Total)
 		}
-		canLose := ""
 		if g.CanLose != nil {
 			canLose = strconv.Itoa(*g.CanLose)
 		}
-		peers := []any{g.Group, g.Peers.Healthy, g.Peers.Draining, g.Peers.Stale}
-		groups = append(groups, slices.Concat(peers, work, []any{g.OpenOrphans, canLose, h.State, h.Reason}))
+		groups = append(groups,
+			[]any{g.Group, g.Peers.Healthy, g.Peers.Draining, g.Peers.Stale, running, canLose, h.State, h.Reason})
 	}
 	return groups
 }

@@ -10,9 +10,11 @@ import (
 	"time"
 
 	"golang.org/x/term"
+
+	"github.com/coordsvc/coordsvc/internal/model"
 )
 
-// terminal formats tables for a person. Scripts get table.String, which never changes.
+// terminal formats tables for a person. A pipe gets table.String.
 type terminal struct {
 	width  int
 	colour bool
@@ -244,11 +246,11 @@ func urgencyRank(state string) int {
 		return 0
 	case colour == red:
 		return 1
-	case state == "waiting", state == "missing": // in the other yellow states, the work runs or is meant to rest
+	case state == model.WordWithoutWorker: // in the other yellow states, the work runs or is meant to rest
 		return 2
 	case colour == yellow:
 		return 3
-	case state == "terminated":
+	case state == string(model.Stopped):
 		return 5
 	}
 	return 4
@@ -271,11 +273,12 @@ func joinLines(line string) string {
 
 func colourOf(state string) string {
 	switch state {
-	case "fine", "healthy", "served", "complete":
+	case "fine", "healthy", model.WordRunning, "complete":
 		return green
-	case "changing", "draining", "starting", "stopping", "waiting", "resting", "paused", "progressing", "missing":
+	case "changing", "draining", model.WordHandingOver, model.WordWithoutWorker, "resting", "paused", "progressing":
 		return yellow
-	case "degraded", "down", "stale", "unserved", "failing", "failed", "crashed", "stalled", "conflict":
+	case "degraded", "down", "stale", "overdue", "failing", "failed", "crashed", "stalled",
+		model.WordCrashLoop, model.WordConflict:
 		return red
 	}
 	return ""

@@ -102,8 +102,8 @@ func TestJoinLines_UnquotesOnlyTextThatIsHarmlessWithoutItsLineBreaks(t *testing
 
 func TestTroubleFirst_PutsWorkThatWaitsAheadOfHandovers(t *testing.T) {
 	heading := []any{state.heading("STATE")}
-	assert.Equal(t, table{heading, {"failing"}, {"waiting"}, {"stopping"}, {"served"}},
-		troubleFirst(table{heading, {"served"}, {"stopping"}, {"waiting"}, {"failing"}}))
+	assert.Equal(t, table{heading, {"failing"}, {"without a worker"}, {"handing over"}, {"running"}},
+		troubleFirst(table{heading, {"running"}, {"handing over"}, {"without a worker"}, {"failing"}}))
 }
 
 func TestWithoutWorkerFirst_PutsDrainsLast(t *testing.T) {

@@ -50,7 +50,8 @@ shown again. If you already have a webhook with the given --name, replace its se
 			if err != nil {
 				return err
 			}
-			if f.name = strings.TrimSpace(f.name); f.name == "" && cmd.Flags().Changed("name") {
+			f.name = strings.TrimSpace(f.name)
+			if f.name == "" && cmd.Flags().Changed("name") {
 				return usageError("--name is empty")
 			}
 			added, err := addWebhook(cmd.Context(), client, f.name, &body)

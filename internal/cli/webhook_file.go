@@ -140,12 +140,14 @@ func (r *setupReader) lookUp(name, directory string) (string, error) {
 		}
 		return value, nil
 	}
-	if path = strings.TrimSpace(path); !filepath.IsAbs(path) {
+	path = strings.TrimSpace(path)
+	if !filepath.IsAbs(path) {
 		path = filepath.Join(directory, path)
 	}
 	r.included = append(r.included, path)
 	text, err := readText(path, strings.NewReader(""))
-	if text = strings.TrimSpace(text); err == nil && text == "" {
+	text = strings.TrimSpace(text)
+	if err == nil && text == "" {
 		err = fmt.Errorf("%s is empty", path)
 	}
 	return text, err

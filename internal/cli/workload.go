@@ -13,8 +13,10 @@ import (
 
 	"github.com/coordsvc/coordsvc/client/rest"
 	"github.com/coordsvc/coordsvc/internal/cli/parse"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/model/ranges"
 	"github.com/coordsvc/coordsvc/internal/model/wire"
+	"github.com/coordsvc/coordsvc/internal/rules/health"
 )
 
 func workloadPath(group string) string { return "/v1/workloads/" + url.PathEscape(group) }
@@ -45,7 +47,7 @@ func workloadShowCommand(s *streams) *cobra.Command {
 	withUndeclared := false
 	cmd := &cobra.Command{
 		Use: "show GROUP", Short: "List a group's subscriptions and their owners", Args: cobra.ExactArgs(1),
-		Example: "  coordsvc workload show orders --condition missing,unserved",
+		Example: "  coordsvc workload show orders --condition without-a-worker",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			wanted, err := inAnyOf(conditions)
 			if err != nil {
@@ -60,7 +62,7 @@ func workloadShowCommand(s *streams) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			title := s.forReader(heading(&w.value, all))
+			title := s.forReader(heading(&w.value))
 			undeclared := func(p decoded[rest.Placement]) bool { return p.value.Undeclared != nil }
 			if i := slices.IndexFunc(all, undeclared); i > 0 && !withUndeclared { // they follow the declared ones
 				s.warnf("workers have chosen %d more that the workload does not declare; --all lists them", len(all)-i)
@@ -74,40 +76,32 @@ func workloadShowCommand(s *streams) *cobra.Command {
 			return client.printJSON(map[string]any{"workload": w, "items": all})
 		},
 	}
-	parse.ListVar(cmd.Flags(), &conditions, "condition", "only these: "+conditionWords)
+	parse.ListVar(cmd.Flags(), &conditions, "condition", "only these: "+conditionWords+"; or the API's values")
 	cmd.Flags().BoolVar(&withUndeclared, "all", false, "also list the subscriptions that no workload declares")
 	client.registerInGroup(cmd)
 	return cmd
 }
 
-const conditionWords = "missing, unserved, served, starting, stopping, waiting, failing, resting, stalled, " +
-	"conflict, paused"
-
-// inAnyOf returns a filter that matches the subscriptions in any of the named conditions or states. Without names, it
-// matches all.
-func inAnyOf(words []string) (func(*rest.Placement) bool, error) {
-	wanted := map[string]bool{}
-	for _, word := range words {
-		word = strings.ToLower(word)
-		if !slices.Contains(strings.Split(conditionWords, ", "), word) {
-			return nil, usageError("--condition: %q is none of %s", word, conditionWords)
-		}
-		wanted[word] = true
-	}
-	return func(p *rest.Placement) bool {
-		return len(wanted) == 0 || wanted[string(p.Condition)] || wanted[textOr(p.State, "")]
-	}, nil
-}
-
-func heading(w *rest.Workload, declaredFirst []decoded[rest.Placement]) string {
-	c := w.Counts
-	kind := "declared"
-	if len(declaredFirst) > 0 && declaredFirst[0].value.Undeclared != nil {
-		kind = "reported"
-	}
+func heading(w *rest.Workload) string {
 	h := wire.Value(w.Health)
-	return fmt.Sprintf("%s: %d %s, %d served, %d missing, %d paused\n%s: %s\n", w.Group, c.Declared, kind,
-		min(h.Working, c.Served), c.Missing, c.Paused, h.State, printable(h.Reason))
+	t := wire.Value(h.Tally)
+	counts := fmt.Sprintf("%d of %d %s", runningCount(&h), h.Total, model.WordRunning)
+	for _, part := range []struct {
+		count int
+		word  string
+	}{
+		{t.HandingOver, model.WordHandingOver},
+		{t.WithoutWorker + t.Unserved, model.WordWithoutWorker},
+		{t.CrashLooping, model.WordCrashLoop},
+		{t.Stalled, string(health.Stalled)},
+		{wire.Value(t.Idle), string(health.Idle)},
+		{t.Paused, string(health.Paused)},
+	} {
+		if part.count > 0 {
+			counts += fmt.Sprintf(", %d %s", part.count, part.word)
+		}
+	}
+	return fmt.Sprintf("%s: %s\n%s: %s\n", w.Group, counts, h.State, printable(h.Reason))
 }
 
 // shortage returns a line that says that the group's workers are at capacity, or "".
@@ -140,7 +134,7 @@ func placementTable(all ...decoded[rest.Placement]) table {
 		}
 		worker := textOr(p.Owner, strings.Join(p.ServedBy, ","))
 		rows = append(rows, []any{
-			p.Subscription, textOr(p.State, string(p.Condition)), worker, behind, timestamp(p.StateSince),
+			p.Subscription, stateWord(p), worker, behind, timestamp(p.StateSince),
 			placementNote(p),
 		})
 		if anyStep {
@@ -158,7 +152,6 @@ func placementNote(p *rest.Placement) string {
 			notes = append(notes, text)
 		}
 	}
-	note(p.Condition == rest.ConditionUnserved, "unserved")
 	if s := p.Step; s != nil {
 		note(s.NotRunYet && s.Errors == 0, "not run yet")
 		note(s.LateSeconds > 0, "late by "+lengthText(s.LateSeconds))
@@ -232,7 +225,7 @@ func runTable(newestFirst []rest.Run) table {
 		}
 		rows = append(rows, []any{
 			timestamp(&run.GrantedAt), timestamp(run.EndedAt), gap, run.InstanceID, textOr(run.Version, ""),
-			run.FencingToken, textOr(run.End, ""), textOr(run.Detail, ""),
+			run.FencingToken, endWord(&run), textOr(run.Detail, ""),
 		})
 	}
 	return rows

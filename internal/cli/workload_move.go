@@ -49,7 +49,7 @@ workload resume.`,
 		},
 	}
 	cmd.Flags().StringVar(&to, "to", "", "the id of the next owner (default: the service chooses another worker)")
-	wait.register(cmd, "the new owner serves it")
+	wait.register(cmd, "the new owner runs it")
 	client.registerInGroup(cmd)
 	return cmd
 }
@@ -62,5 +62,5 @@ func hasMoved(p *rest.Placement, target string) error {
 		return fmt.Errorf("the move to %s was cancelled or has failed, and the owner is %s; see `coordsvc workload show`",
 			target, textOr(p.Owner, "none"))
 	}
-	return pending("%s does not serve %s yet", target, p.Subscription)
+	return pending("%s does not run %s yet", target, p.Subscription)
 }

@@ -26,7 +26,7 @@ func workloadSetCommand(s *streams) *cobra.Command {
 		Use: "set GROUP KEY=VALUE...", Short: "Change some settings of a group's workload, and keep the rest",
 		Args: cobra.MinimumNArgs(2),
 		Long: `Change some settings of a group's workload, and keep the others and its subscriptions. A group without a
-workload gets one. KEY= restores a setting's default, and workload apply --help lists the settings.
+workload gets one. KEY= restores a setting's default, and apply --help lists the settings.
 If you keep the workload in a file, add the setting there too, because apply replaces all settings.`,
 		Example: "  coordsvc workload set images shared_subscriptions=true heartbeat_timeout=1m",
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -93,7 +93,7 @@ func readAssignments(args []string) (map[string]any, error) {
 		if key == "group" || key == "subscriptions" {
 			return nil, usageError("change %s with `coordsvc workload apply`", key)
 		} else if i < 0 {
-			return nil, usageError("%w; see `coordsvc workload apply --help`", unknownSetting(key))
+			return nil, usageError("%w; see `coordsvc apply --help`", unknownSetting(key))
 		}
 		value, err := readSetting(&all[i], &yaml.Node{Kind: yaml.ScalarNode, Value: strings.TrimSpace(text)})
 		if _, wrongType := errors.AsType[*yaml.TypeError](err); wrongType {

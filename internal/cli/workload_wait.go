@@ -14,6 +14,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/client/rest"
 	"github.com/coordsvc/coordsvc/internal/cli/parse"
+	"github.com/coordsvc/coordsvc/internal/model"
 )
 
 func workloadWaitCommand(s *streams) *cobra.Command {
@@ -161,9 +162,9 @@ func (w *rolloutWait) isPartial() bool {
 }
 
 func (w *rolloutWait) printComplete(r *rest.Rollout, judged *rest.RolloutVersion) {
-	serve := "workers serve"
+	run := "workers run"
 	if judged.Workers == 1 {
-		serve = "worker serves"
+		run = "worker runs"
 	}
 	overlap := ""
 	if r.LongestOverlapSeconds != nil {
@@ -174,7 +175,7 @@ func (w *rolloutWait) printComplete(r *rest.Rollout, judged *rest.RolloutVersion
 		return
 	}
 	w.client.printf("%s is complete: %d %s %d of %d subscriptions; the longest gap was %.1fs%s\n",
-		w.version, judged.Workers, serve, r.Counts.Served, r.Counts.Declared, r.LongestGapSeconds, overlap)
+		w.version, judged.Workers, run, r.Counts.Served, r.Counts.Declared, r.LongestGapSeconds, overlap)
 	if isTrue(r.Uncertain) {
 		w.client.streams.warnf("the longest gap is uncertain, because coordsvc, its store or the bus was down")
 	}
@@ -223,7 +224,11 @@ func (w *rolloutWait) causes(ctx context.Context, failing []string) string {
 		for _, run := range *cmp.Or(p.Runs, new([]rest.Run)) {
 			end := textOr(run.End, "")
 			if textOr(run.Version, "") == w.version && (end == "failed" || end == "crashed") {
-				line := fmt.Sprintf(" %s on %s: %s", end, run.InstanceID, printable(textOr(run.Detail, "")))
+				line := " failed on " + run.InstanceID
+				if run.WorkerEnd != nil {
+					line = " ran on " + run.InstanceID + ", which " + model.Ending(*run.WorkerEnd).Verb()
+				}
+				line += ": " + printable(textOr(run.Detail, ""))
 				lines.WriteString(strings.TrimSuffix(line, ": "))
 				break
 			}

@@ -16,7 +16,7 @@ func TestWorkloadWait_ExitsWithTheVerdict(t *testing.T) {
 		code   int
 		prints string
 	}{
-		"complete":    {"1m", 0, "v2 is complete: 2 workers serve 4 of 4 subscriptions"},
+		"complete":    {"1m", 0, "v2 is complete: 2 workers run 4 of 4 subscriptions"},
 		"failing":     {"1m", 6, "v2 is failing\n  s-1"},
 		"progressing": {"200ms", 5, "after 200ms"},
 	} {

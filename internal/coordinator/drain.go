@@ -147,7 +147,7 @@ func (c *Coordinator) RemovePeer(ctx context.Context, k model.PeerKey) error {
 	return c.changeIn(ctx, k.Group, func(d *state.Draft) error {
 		c.monitor.RecordTimeoutOfRemoved(d, state.PeerName(k))
 		if !peers.Remove(d, state.Name(k.Group, k.InstanceID), "removed") {
-			return model.NotFound("peer", k.Group+"/"+k.InstanceID)
+			return model.NotFound("worker", k.Group+"/"+k.InstanceID)
 		}
 		return nil
 	})

@@ -121,23 +121,23 @@ func TestDeclare_TheGroupsEntryInTheFileWins(t *testing.T) {
 func TestOfGroup_SaysWhoLeftHowAndWhen(t *testing.T) {
 	const orphaned = "degraded: %s without a worker: %s, and no worker has taken over"
 	for want, leave := range map[[2]string]func(*choosers){
-		{"1 subscription is", "w0 (version v1) stopped sending heartbeats 61 s ago"}: func(c *choosers) {
+		{"1 subscription is", "w0 (version v1) went stale 61 s ago"}: func(c *choosers) {
 			delete(c.running, "w0")
 		},
-		{"1 subscription is", "w0 (version v1) shut down in order 60 s ago"}: func(c *choosers) { c.finish("w0") },
-		{"1 subscription is", "w0 (version v1) announced a failure 60 s ago"}: func(c *choosers) {
+		{"1 subscription is", "w0 (version v1) stopped 60 s ago"}: func(c *choosers) { c.finish("w0") },
+		{"1 subscription is", "w0 (version v1) crashed 60 s ago"}: func(c *choosers) {
 			delete(c.running, "w0")
 			c.announce("w0", model.IntentHealthFailure, 0)
 		},
 		{
-			"2 subscriptions are", "w2 (version v1) stopped sending heartbeats 61 s ago, like w0 (all with node=n0)",
+			"2 subscriptions are", "w2 (version v1) went stale 61 s ago, like w0 (all with node=n0)",
 		}: func(c *choosers) {
 			delete(c.running, "w0")
 			c.live(1)
 			delete(c.running, "w2")
 		},
 		{
-			"2 subscriptions are", "w1 (version v1) shut down in order 60 s ago, after w0 had left",
+			"2 subscriptions are", "w1 (version v1) stopped 60 s ago, after w0 had left",
 		}: func(c *choosers) {
 			delete(c.running, "w0")
 			c.finish("w1")
@@ -167,7 +167,7 @@ func TestOfGroup_ACrashLoopDoesNotHideAnotherLoss(t *testing.T) {
 			c.crash("loop", "x")
 		}
 		assert.Regexp(c.t, "^degraded: 2 subscriptions are without a worker or in a crash loop: "+
-			`steady \(version v1\) stopped sending heartbeats 61 s ago, and no worker has taken over; .*crash`,
+			`steady \(version v1\) went stale 61 s ago, and no worker has taken over; .*crash`,
 			c.health())
 	})
 }

@@ -144,7 +144,7 @@ func TestAnyPlacement_HasTheRunsAndAnExplanationOfWatchedWork(t *testing.T) {
 		c.live(20)
 		e, err := c.Reader().Explain(k)
 		require.NoError(c.t, err)
-		assert.Contains(c.t, e.Summary, "It is without a worker, because second has stopped sending heartbeats.")
+		assert.Contains(c.t, e.Summary, "It is without a worker, because second went stale.")
 		assert.Equal(c.t, "An alarm is raised.", e.Next[0].What)
 
 		c.start("third", "v2", "a", "b")

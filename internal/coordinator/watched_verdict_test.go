@@ -301,7 +301,7 @@ func TestUpdateAlarms_TheCrashOfAnIdleLastWorkerPagesDespiteDismissAfter(t *test
 		c.live(40)
 		assert.Empty(c.t, c.alarms())
 		c.live(10)
-		assert.Regexp(c.t, "^down: its last worker has crashed", c.health())
+		assert.Regexp(c.t, "^down: its last worker went stale", c.health())
 		c.start("next", "v2", "a")
 		c.live(1)
 		assert.Equal(c.t,

@@ -15,17 +15,17 @@ var (
 	// ErrNotFound means that a record does not exist. Create it with NotFound.
 	ErrNotFound = errors.New("not found")
 	// ErrPeerTerminated means that the drain is over, and cannot be cancelled.
-	ErrPeerTerminated = errors.New("peer is terminated")
+	ErrPeerTerminated = errors.New("the worker has ended")
 	// ErrNotDraining means that there is no drain to cancel.
-	ErrNotDraining = errors.New("peer is not draining")
+	ErrNotDraining = errors.New("the worker is not draining")
 	// ErrLeaving means that the peer has already announced its shutdown, so it cannot be asked to drain.
-	ErrLeaving = errors.New("peer is already leaving")
+	ErrLeaving = errors.New("the worker is already leaving")
 	// ErrNotStopping rejects a forced handover of a subscription whose owner has not been told to stop.
 	ErrNotStopping = errors.New("subscription is not stopping")
 	// ErrUnmovable means that the subscription or the worker does not allow the move that an operator asked for.
 	ErrUnmovable = errors.New("it cannot be moved")
 	// ErrNotPlaced rejects a cordon of a worker that does not get its subscriptions from the service.
-	ErrNotPlaced = errors.New("the peer does not get its work from coordsvc")
+	ErrNotPlaced = errors.New("the worker does not get its work from coordsvc")
 	// ErrWorkloadChanged means that a conditional write of a workload was based on an outdated read.
 	ErrWorkloadChanged = errors.New("another client has changed the workload since it was read")
 	// ErrOtherGroup means that the command would change a group that the caller's token does not cover.
@@ -33,7 +33,7 @@ var (
 	// ErrClaimTaken means that another peer has the claim. See ClaimRefusedError.
 	ErrClaimTaken = errors.New("claim is held")
 	// ErrServed means that a healthy peer already runs the subscription. See ClaimRefusedError.
-	ErrServed = errors.New("subscription is served")
+	ErrServed = errors.New("the subscription is already run")
 	// ErrClaimDelayed means that the subscription cannot be claimed yet. See ClaimRefusedError.
 	ErrClaimDelayed = errors.New("it is paused or resting, its former owner flaps, or its group is in mass staleness")
 	// ErrEnded means that the claim, orphan or assignment has already ended.

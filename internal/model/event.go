@@ -187,6 +187,8 @@ type EventData struct {
 	Version string `json:"version,omitempty"`
 	End     RunEnd `json:"end,omitempty"`
 	Detail  string `json:"detail,omitempty"`
+	// WorkerEnd is set in run.failed if the worker's process has ended.
+	WorkerEnd Ending `json:"worker_end,omitempty"`
 	// Verdict is set in rollout.judged, together with Version and Detail.
 	Verdict Verdict `json:"verdict,omitempty"`
 	// CrashLoop is true in a subscription.orphaned about workers that keep crashing.

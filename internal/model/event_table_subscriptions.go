@@ -25,7 +25,7 @@ func subscriptionEvents() []EventSpec {
 		},
 		{
 			Type: EventSubscriptionUnserved, Tone: ToneAttention, Sentence: "Alarm: {work} stayed without a worker.",
-			Meaning: "No worker has served these declared subscriptions for the workload's `alert_after`, or " +
+			Meaning: "No worker has run these declared subscriptions for the workload's `alert_after`, or " +
 				"they did not start within `start_within`. `instance_id` is their former owner, if a " +
 				"silence for that worker has delayed the event.",
 			Action:  "Look `reason` up in the runbook of `CoordsvcSubscriptionsUnserved`.",
@@ -230,11 +230,11 @@ func subscriptionEvents() []EventSpec {
 			Keys:   "group epoch verdict (version) (detail)",
 		},
 		{
-			Type: EventRunFailed, Tone: ToneAttention, Sentence: "{work} {end} on {worker}.",
-			Meaning: "Some of a worker's handlers failed, or the worker crashed. After three failures in a " +
+			Type: EventRunFailed, Tone: ToneAttention, Sentence: "{work} failed on {worker}.",
+			Meaning: "Some of a worker's handlers failed, or it crashed or went stale. After three failures in a " +
 				"row, a subscription is reported at most once a minute.",
 			Action: "If the event repeats, look for a bad version or machine. The service retries by itself.",
-			Keys:   "group epoch instance_id subscriptions end (incarnation) (version) (detail)",
+			Keys:   "group epoch instance_id subscriptions end (worker_end) (incarnation) (version) (detail)",
 		},
 	}
 }

@@ -17,21 +17,21 @@ func workerEvents() []EventSpec {
 				"(last_seen) (intent) (deadline) (in_flight_count) (metadata)",
 		},
 		{
-			Type: EventPeerTerminated, Tone: ToneNeutral, Sentence: "{worker} shut down.",
+			Type: EventPeerTerminated, Tone: ToneNeutral, Sentence: "{worker} stopped.",
 			Meaning: "A worker finished its drain, or passed its deadline and may still be working.",
 			Action:  "To take its work over, claim the work and wait until the claim is `ready`.",
 			Keys: "group instance_id epoch (status) (previous_status) (incarnation) (subscriptions) " +
 				"(last_seen) (intent) (deadline) (in_flight_count) (metadata)",
 		},
 		{
-			Type: EventPeerStale, Tone: ToneAttention, Sentence: "{worker} stopped sending heartbeats.",
+			Type: EventPeerStale, Tone: ToneAttention, Sentence: "{worker} went stale.",
 			Meaning: "A worker's heartbeats timed out.",
 			Action:  "Check the process and its network.",
 			Keys: "group instance_id epoch (status) (previous_status) (incarnation) (subscriptions) " +
 				"(last_seen)",
 		},
 		{
-			Type: EventPeerRecovered, Tone: ToneGood, Sentence: "{worker} resumed its heartbeats.",
+			Type: EventPeerRecovered, Tone: ToneGood, Sentence: "{worker} is healthy again.",
 			Meaning: "A stale worker sent a heartbeat, or a drain was cancelled.",
 			Action:  "Close its alert.",
 			Keys: "group instance_id epoch (status) (previous_status) (incarnation) (subscriptions) " +

@@ -126,9 +126,9 @@ func (d *distribution) choose(strategy Strategy, v Vacancy) (target, reason stri
 	case StrategyLeastLoaded:
 	}
 	least := d.loads[0]
-	reason = fmt.Sprintf("it serves the fewest subscriptions of all: %d", least.Subscriptions)
+	reason = fmt.Sprintf("it runs the fewest subscriptions of all: %d", least.Subscriptions)
 	if len(d.loads) > 1 {
-		reason = fmt.Sprintf("it serves %d subscriptions, the next, %s, serves %d", least.Subscriptions,
+		reason = fmt.Sprintf("it runs %d subscriptions, the next, %s, runs %d", least.Subscriptions,
 			d.loads[1].InstanceID, d.loads[1].Subscriptions)
 		if least.Subscriptions == 1 {
 			reason = strings.Replace(reason, "subscriptions", "subscription", 1)

@@ -109,7 +109,7 @@ func TestDistribute_StickyGivesBackToWhoHadItLast(t *testing.T) {
 	assert.Equal(t, []string{"w0", "w1", "w1"},
 		[]string{choices[0].TargetInstanceID, choices[1].TargetInstanceID, choices[2].TargetInstanceID})
 	assert.Equal(t, "it had the subscription last", choices[0].Reason)
-	assert.Equal(t, "it serves 0 subscriptions, the next, w0, serves 10", choices[1].Reason)
+	assert.Equal(t, "it runs 0 subscriptions, the next, w0, runs 10", choices[1].Reason)
 }
 
 func TestBasis_TheBasisOfAPlanIsWhatItsStrategyLooksAt(t *testing.T) {
@@ -121,5 +121,5 @@ func TestBasis_TheBasisOfAPlanIsWhatItsStrategyLooksAt(t *testing.T) {
 
 func TestDistributeCountsOneSubscriptionInTheSingular(t *testing.T) {
 	choices := Distribute(StrategyLeastLoaded, []Vacancy{{Subscription: "s"}}, []Candidate{{"a", 1}, {"b", 2}})
-	assert.Equal(t, "it serves 1 subscription, the next, b, serves 2", choices[0].Reason)
+	assert.Equal(t, "it runs 1 subscription, the next, b, runs 2", choices[0].Reason)
 }

@@ -52,7 +52,7 @@ func groupSettings() []GroupSetting {
 		{
 			Key: "shared_subscriptions", Help: "true: several workers may report one subscription, as of one queue",
 			Field: func(w *Workload) any { return &w.Shared }, OnlyWatched: true,
-			Service: &ServiceSetting{Help: "Lets several healthy workers serve one subscription without a conflict."},
+			Service: &ServiceSetting{Help: "Lets several healthy workers run one subscription without a conflict."},
 		},
 		{
 			Key: "heartbeat_timeout", Help: "how long until a silent worker is stale; null: the service's setting",

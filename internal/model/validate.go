@@ -210,7 +210,7 @@ func idProblem(value string, limit int) string {
 func (l Limits) checkSubscriptions(wrong *FieldErrors, subscriptions []string) {
 	if len(subscriptions) > l.Subscriptions {
 		wrong.Add("/subscriptions",
-			fmt.Sprintf("has %d entries; a peer may have %d", len(subscriptions), l.Subscriptions))
+			fmt.Sprintf("has %d entries; a worker may have %d", len(subscriptions), l.Subscriptions))
 	}
 	total := 0
 	for i, subscription := range subscriptions {
@@ -221,7 +221,7 @@ func (l Limits) checkSubscriptions(wrong *FieldErrors, subscriptions []string) {
 	}
 	if total > l.SubscriptionsBytes {
 		wrong.Add("/subscriptions",
-			fmt.Sprintf("has %d bytes together; a peer may have %d", total, l.SubscriptionsBytes))
+			fmt.Sprintf("has %d bytes together; a worker may have %d", total, l.SubscriptionsBytes))
 	}
 }
 
@@ -236,7 +236,7 @@ func (l Limits) checkPending(wrong *FieldErrors, h *Heartbeat) {
 	}
 	if !l.FitsRecord(h) {
 		names, bytes := reportSize(h)
-		wrong.Add("/pending", fmt.Sprintf("has %d names and %d bytes together with subscriptions; a peer may have %d and %d",
+		wrong.Add("/pending", fmt.Sprintf("has %d names and %d bytes together with subscriptions; a worker may have %d and %d",
 			names, bytes, l.Subscriptions, l.SubscriptionsBytes))
 	}
 }
@@ -260,7 +260,7 @@ func reportSize(h *Heartbeat) (names, bytes int) {
 
 func (l Limits) checkLabels(wrong *FieldErrors, labels map[string]string) {
 	if len(labels) > l.Labels {
-		wrong.Add("/labels", fmt.Sprintf("has %d labels; a peer may have %d", len(labels), l.Labels))
+		wrong.Add("/labels", fmt.Sprintf("has %d labels; a worker may have %d", len(labels), l.Labels))
 	}
 	for key, value := range labels {
 		if fault := idProblem(key, l.LabelKeyBytes); fault != "" {

@@ -103,12 +103,12 @@ func TestCheckHeartbeat(t *testing.T) {
 		{"1,000 subscriptions", func(h *Heartbeat) { h.Subscriptions = numbered(1000, 10) }, nil},
 		{
 			"1,001 subscriptions", func(h *Heartbeat) { h.Subscriptions = numbered(1001, 10) },
-			[]string{"/subscriptions: has 1001 entries; a peer may have 1000"},
+			[]string{"/subscriptions: has 1001 entries; a worker may have 1000"},
 		},
 		{"56 KiB of subscriptions", func(h *Heartbeat) { h.Subscriptions = numbered(448, 128) }, nil},
 		{
 			"56 KiB and a byte", func(h *Heartbeat) { h.Subscriptions = append(numbered(448, 128), "x") },
-			[]string{"/subscriptions: has 57345 bytes together; a peer may have 57344"},
+			[]string{"/subscriptions: has 57345 bytes together; a worker may have 57344"},
 		},
 		{
 			"wrong subscriptions",
@@ -166,7 +166,7 @@ func TestCheckHeartbeat(t *testing.T) {
 		{"64 labels", func(h *Heartbeat) { h.Labels = labels(64) }, nil},
 		{
 			"65 labels", func(h *Heartbeat) { h.Labels = labels(65) },
-			[]string{"/labels: has 65 labels; a peer may have 64"},
+			[]string{"/labels: has 65 labels; a worker may have 64"},
 		},
 		{
 			"everything",

@@ -9,3 +9,35 @@ const (
 	WordCrashLoop     = "in a crash loop"
 	WordConflict      = "in conflict"
 )
+
+// Ending is the one word for a way in which a worker's process ends, on every page and in every table and message.
+type Ending string
+
+// The endings of a process.
+const (
+	// Stopped means that the worker announced its shutdown, and its drain is over.
+	Stopped Ending = "stopped"
+	// Crashed means that the worker announced a failure, or that another process took its id without a drain.
+	Crashed Ending = "crashed"
+	// Stale means that its heartbeats timed out. coordsvc cannot tell whether it was killed, frozen or cut off.
+	Stale Ending = "stale"
+)
+
+// Word returns the word for a worker's status, or for an orphan's cause. intent is that of the worker's shutdown.
+func (s Status) Word(intent Intent) string {
+	switch {
+	case s != StatusTerminated:
+		return string(s)
+	case intent == IntentHealthFailure:
+		return string(Crashed)
+	}
+	return string(Stopped)
+}
+
+// Verb returns the ending as the verb of a sentence about the worker.
+func (e Ending) Verb() string {
+	if e == Stale {
+		return "went stale"
+	}
+	return string(e)
+}

@@ -176,7 +176,7 @@ func (rd *Reader) Peer(k model.PeerKey) (Peer, error) {
 	if r := v.Peers.Get(state.Name(k.Group, k.InstanceID)); r != nil {
 		return rd.describePeer(v, r), nil
 	}
-	return Peer{}, model.NotFound("peer", k.Group+"/"+k.InstanceID)
+	return Peer{}, model.NotFound("worker", k.Group+"/"+k.InstanceID)
 }
 
 // Pinned names the subscriptions that an operator has moved to a worker, and that balancing therefore leaves there.

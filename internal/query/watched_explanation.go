@@ -60,9 +60,10 @@ func watchedSummary(v *state.State, k model.SubscriptionKey, status *health.Stat
 	case former.WorksInDrain():
 		return fmt.Sprintf("It is handing over, because %s is draining.", former.ID)
 	case former.Status == model.StatusStale:
-		return fmt.Sprintf("It is without a worker, because %s has stopped sending heartbeats.", former.ID)
+		return fmt.Sprintf("It is without a worker, because %s went stale.", former.ID)
 	case former.Status == model.StatusTerminated:
-		return fmt.Sprintf("It is without a worker, because %s has shut down.", former.ID)
+		return fmt.Sprintf("It is without a worker, because %s has %s.", former.ID,
+			former.Status.Word(former.Drain.Intent))
 	}
 	return fmt.Sprintf("It is without a worker, because %s no longer reports it.", former.ID)
 }

@@ -98,7 +98,7 @@ func TestLimits_ErrorsNameTheExceededLimit(t *testing.T) {
 	w.rules.MaxPeers = 1
 	refused(w.rules.Heartbeat(&w.draft, &model.Heartbeat{Group: "default", InstanceID: "c"}, false, model.Seen{}))
 	assert.Equal(t, []string{
-		"limit reached: a has 1000 active claims; it must serve or release some first",
+		"limit reached: a has 1000 active claims; it must run or release some first",
 		"limit reached: b has 1000 open assignments",
 		"limit reached: no more workers for the group default: --max-peers is 1, and it has used up its share",
 	}, refusals)

@@ -46,7 +46,7 @@ func TestExplain_NamesTheReasonEachWorkerAndTheNextStep(t *testing.T) {
 	c.join("c", "s")
 	c.join("d", "other")
 	assert.Equal(t, []string{
-		"It is serving on a. That worker had the least load.",
+		"It is running on a. That worker had the least load.",
 		"b: ", "c: is as good, but its id sorts later", "a: is its owner", "d: does not offer it",
 	}, c.explained("s"))
 
@@ -64,7 +64,7 @@ func TestExplain_NamesTheReasonEachWorkerAndTheNextStep(t *testing.T) {
 func TestExplain_SaysWhenAMarkedSubscriptionTriesAgain(t *testing.T) {
 	t.Parallel()
 	assert.Equal(t, []string{
-		"It is serving on old. That worker had the least load. " +
+		"It is running on old. That worker had the least load. " +
 			"Its bad runs on the new version count against the rollout: 3 so far.",
 		"new: ", "old: runs an old version", "It tries the new version again. [20s]",
 	}, badCanary(t).explained("s"))
@@ -76,7 +76,7 @@ func TestExplain_RemembersWhyALighterWorkerWasPassedOver(t *testing.T) {
 	c.joinAs("v1", "old", "s")
 	c.joinAs("v2", "new", "s", "u")
 	c.finish("a")
-	assert.Equal(t, "It is starting on new. The objection to a worker with less load was that it runs the version "+
+	assert.Equal(t, "It is handing over to new. The objection to a worker with less load was that it runs the version "+
 		"that is being replaced.", c.explained("s")[0])
 }
 
@@ -92,5 +92,5 @@ func TestExplainBalance_SaysWhyItWaitsAndUntilWhen(t *testing.T) {
 	c.wait(choice.SettleTime)
 	assert.Equal(t, "Balancing waits, because a tenth of the subscriptions are starting or stopping.", c.explained("")[0])
 	c.settle()
-	assert.Equal(t, "It is serving on b. Balancing moved it there.", c.explained(c.list("b")[0])[0])
+	assert.Equal(t, "It is running on b. Balancing moved it there.", c.explained(c.list("b")[0])[0])
 }

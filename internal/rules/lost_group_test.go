@@ -51,7 +51,7 @@ func TestFindLostGroup_RaisesOneAlarmThatOutlastsTheDismissalAndTheRetention(t *
 		assert.Equal(t, model.ResolvedDismissed, c.peer("a").Episode.Find("cache-a").Resolution)
 		group := health.OfGroup(&c.draft.State, c.now, model.DefaultGroup)
 		assert.Equal(t, health.Down, group.Level)
-		assert.Contains(t, group.Reason, "its last 2 workers have crashed")
+		assert.Contains(t, group.Reason, "its last 2 workers went stale")
 	}
 }
 

@@ -1,6 +1,7 @@
 package state
 
 import (
+	"cmp"
 	"iter"
 	"slices"
 	"time"
@@ -45,6 +46,19 @@ type RunState struct {
 	End model.RunEnd `json:"end,omitempty"`
 	// Detail is the handler's error, or the cause of a move.
 	Detail string `json:"detail,omitempty"`
+	// Ending is set if the worker went stale in a crashed run, or crashed in a drained one. Read it with WorkerEnding.
+	Ending model.Ending `json:"ending,omitempty"`
+}
+
+// WorkerEnding says how the worker's process ended, if that is what ended the run. Otherwise it returns "".
+func (r *RunState) WorkerEnding() model.Ending {
+	switch r.End { //nolint:exhaustive // the worker outlives the other ends
+	case model.RunCrashed:
+		return cmp.Or(r.Ending, model.Crashed)
+	case model.RunDrained:
+		return cmp.Or(r.Ending, model.Stopped)
+	}
+	return ""
 }
 
 // UnlabelledStart returns when the worker's process started if it has no version label, and otherwise zero. The start

@@ -86,11 +86,12 @@ func (s *RunSet) Run(i int) Run {
 	switch {
 	case s.End != model.RunCrashed && s.End != model.RunCutOff:
 	case s.Announced:
-		run.Detail = "it announced a health_failure"
+		run.Detail = "it reported that itself"
 	case s.Replaced:
 		run.Detail = "it restarted without a shutdown notification"
 	default:
 		run.Detail = "its heartbeats timed out"
+		run.Ending = model.Stale
 	}
 	return run
 }

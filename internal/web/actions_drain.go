@@ -22,7 +22,7 @@ func (f *form) askDrain() (*confirmation, error) {
 	q.Fields = []views.Field{{Name: paramReason, Label: "Reason", Hint: "Optional; sent to the worker.", Max: "1024"}}
 	q.Effects = nodes(
 		"The answer to its next heartbeat asks a worker to announce its shutdown, finish its work and leave.",
-		"Its subscriptions become orphans, unless a healthy worker serves them too.",
+		"Its subscriptions become orphans, unless a healthy worker runs them too.",
 		textf("A worker may ignore the request, which expires after {}.", durationText(f.DirectiveTTL)),
 	)
 	emptied := f.emptiedGroups(c.list)

@@ -73,7 +73,7 @@ func (f *form) askDismiss() (*confirmation, error) {
 			"{} claims are revoked, so {} must stop.",
 			joinFirst(holders, namesShown),
 		),
-		"A new orphan opens when a worker that serves the subscription leaves or drops it.",
+		"A new orphan opens when a worker that runs the subscription leaves or drops it.",
 	)
 	q.Fields = []views.Field{{Name: paramReason, Label: "Reason", Hint: "Optional; kept with the record.", Max: "1024"}}
 	if o := c.single(); o != nil {

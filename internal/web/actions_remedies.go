@@ -30,13 +30,13 @@ func remedyTextsOf(kind model.RemedyKind) remedyTexts {
 			noChange: "It is paused already, or gone",
 			effects: []any{
 				"A worker that got it from coordsvc stops it. A worker that chose it itself keeps running it.",
-				"Until the pause ends, it counts as neither unserved nor stalled.",
+				"Until the pause ends, it raises no alarm.",
 			},
 		},
 		model.RemedyResume: {
 			button: "Resume", title: "Resume {}?", done: "Resumed %s", noChange: "It no longer exists",
 			effects: []any{
-				"It goes to a worker with room, and raises its alarm if none serves it.",
+				"It goes to a worker with room, and raises its alarm if none runs it.",
 				"If you resume a single subscription, its earlier failures and crashes no longer count.",
 			},
 		},

@@ -26,6 +26,10 @@ func (p *screen) wordingOf(e *model.Event) wording {
 	switch {
 	case e.Type == model.EventPeerTerminated && p.stillLeaving(e):
 		return wording{toneAttention, "{worker} passed its deadline, and may still be working."}
+	case e.Type == model.EventPeerTerminated && e.Data.Intent == model.IntentHealthFailure:
+		return wording{toneAttention, "{worker} crashed."}
+	case e.Data.End == model.RunCrashed:
+		return wording{toneAttention, "{worker} {ending} while it ran {work}."}
 	case e.Data.CrashLoop:
 		return wording{toneAttention, "Alarm: {work} was in a crash loop on {worker}."}
 	case e.Type == model.EventOrphanDetected && e.Data.Cause == model.StatusDraining:
@@ -70,8 +74,8 @@ func (p *screen) phrase(place string, d *model.EventData, brief bool) node {
 		return cmp.Or(name(d.Version), textf("the new workers"))
 	case "{verdict}":
 		return nodeOf(string(cmp.Or(d.Verdict, "judged")))
-	case "{end}":
-		return nodeOf(cmp.Or(d.End, model.RunFailed))
+	case "{ending}":
+		return nodeOf(cmp.Or(d.WorkerEnd, model.Crashed).Verb())
 	case "{stale}":
 		return textf("{} of {}", d.StaleCount, d.PeerCount)
 	case "{leader}":
@@ -92,7 +96,7 @@ func (p *screen) eventDetails(e *model.Event) node {
 	busy := e.Type != model.EventPeerTerminated && d.InFlightCount != nil && *d.InFlightCount > 0
 	return join(" · ", nodes(
 		p.inGroup(d.Group), when(!resolutionSaid, enumWords(d.Resolution)),
-		when(d.Intent != model.IntentGraceful, enumWords(d.Intent)), name(d.Reason),
+		intentNote(d.Intent, e.Type == model.EventPeerTerminated), name(d.Reason),
 		textf("version {}", name(d.Version)), name(d.Detail),
 		textf("on {}", firstFew(d.Peers, len(d.Peers), namesShown, shortLink)),
 		textf("incarnations {}", joinFirst(d.Incarnations, 2)),

@@ -31,7 +31,8 @@ func (v view) control(name string) views.Field {
 	f := func(label string, options ...string) views.Field { return selectField(name, label, options...) }
 	switch name {
 	case paramStatus:
-		return f("Status", "", "All statuses", "healthy", "", "draining", "", "stale", "", "terminated", "")
+		return f("Status", "", "All statuses", "healthy", "", "draining", "", "stale", "",
+			"terminated", "Stopped or crashed")
 	case paramFlag:
 		return f("Flag", "", "With any flag or none", flagOverdue, "", flagStuck, "", flagFlapping, "")
 	case paramSort:
@@ -42,7 +43,8 @@ func (v view) control(name string) views.Field {
 	case paramClaim:
 		return f("Claim", "", "Claimed or not", "no", "Unclaimed", "yes", "Claimed")
 	case paramCause:
-		return f("Cause", "", "Any cause", "draining", "", "terminated", "", "stale", "", "dropped", "")
+		return f("Cause", "", "Any cause", "draining", "", "terminated", "Stopped or crashed",
+			"stale", "", "dropped", "")
 	case paramWork:
 		return f("Work", "", "Any status", workStill, capitalise(model.WordWithoutWorker),
 			workMoving, capitalise(model.WordHandingOver))

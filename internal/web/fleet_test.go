@@ -149,12 +149,12 @@ func TestPeerStatus_PagesDoNotCallALateWorkerDead(t *testing.T) {
 		f.shows("/subscriptions", "work-a Handing over for under a minute a until 00:00:05")
 		time.Sleep(6 * time.Second)
 		f.shows("/drains", "due now", "may still be working")
-		f.shows("/?status=draining", "1 Draining 0 Stale 0 Terminated", "a Draining", "due now 10 in flight")
+		f.shows("/?status=draining", "1 Draining 0 Stale 0 Ended", "a Draining", "due now 10 in flight")
 		f.shows("/orphans", "a Draining")
 		f.shows("/subscriptions", "a due now")
 		f.beat("a", "work-a")
 		f.shows("/drains", "Draining 0, and 1 overdue", "since 00:00:05 Overdue")
-		f.shows("/?flag=overdue", "1 Workers 0 Healthy 0 Draining 0 Stale 0 Terminated 1 Overdue", "a Overdue")
+		f.shows("/?flag=overdue", "1 Workers 0 Healthy 0 Draining 0 Stale 0 Ended 1 Overdue", "a Overdue")
 		f.shows("/peers?status=terminated", "No worker matches")
 		f.shows("/orphans", "a Overdue")
 		f.shows("/subscriptions", "work-a Handing over for under a minute a since 00:00:05")
@@ -172,7 +172,7 @@ func TestPeers_ListsFoldEndedPeersIntoOneRow(t *testing.T) {
 				InstanceID: fmt.Sprint("old", i), Intent: model.IntentGraceful, Finished: true,
 			}))
 		}
-		f.shows("/", "No worker is running. 12 terminated workers")
+		f.shows("/", "No worker is running. 12 workers that have ended")
 		f.beat("new")
 		assert.Equal(t, []string{"new"}, names(t, f.site, "/"))
 		assert.Len(t, names(t, f.site, "/?status=terminated"), 12)

@@ -101,7 +101,7 @@ func TestFleet_ACrashAmong340WorkersIsNotHiddenByARollout(t *testing.T) {
 		}
 		for _, path := range everyList() {
 			f.shows(path, "billing is degraded. 15 subscriptions are without a worker: billing5 (version 1) "+
-				"stopped sending heartbeats 80 s ago, like 5 more workers, and no worker has taken over (for 1 min")
+				"went stale 80 s ago, like 5 more workers, and no worker has taken over (for 1 min")
 			assert.Contains(t, get(t, f.site, path).Body.String(), `href="/icon.svg?n=15"`, path)
 		}
 		f.shows("/", "(15) coordsvc", "334 Workers +6 stale 250 Healthy 84 Draining 6 Stale")
@@ -144,7 +144,7 @@ func TestFleet_AnOrderlyRolloutOfTwelvePodsIsNeverRed(t *testing.T) {
 		f.live(12 * time.Second)
 		f.shows("/groups/orders", "12 of 12 workers on this version; waiting for the version to last 50 s more")
 		f.live(55 * time.Second)
-		f.shows("/", "orders is fine.", "12 Workers", "12 terminated workers")
+		f.shows("/", "orders is fine.", "12 Workers", "12 workers that have ended")
 		f.shows("/groups/orders", "2.0 → 1.9 is complete", "12 running")
 		f.shows(f.link("/groups/orders", "Rollouts"), "Rollouts 1", "2.0 → 1.9 Complete")
 		page := f.link("/groups/orders", "details")
@@ -157,7 +157,7 @@ func TestFleet_AnOrderlyRolloutOfTwelvePodsIsNeverRed(t *testing.T) {
 			"/subscriptions/p3?group=orders",
 			"Running Runs on new3 Since 00:01:45",
 			"Earlier owners 1",
-			"old3 Terminated Resolved",
+			"old3 Stopped Resolved",
 		)
 	})
 }

@@ -168,7 +168,7 @@ func shortage(c query.Capacity, t *query.Cause) node {
 	case obstacle == "no_worker" && t.First[0].Member != nil:
 		return subline("Start a worker whose open range covers it, or remove the member.")
 	case obstacle == "no_worker":
-		return subline("Start a worker that serves it, or remove it from the workload.")
+		return subline("Start a worker that offers it, or remove it from the workload.")
 	case obstacle != "no_room" || c.Used < c.Places || c.Places == 0:
 		return nil
 	}

@@ -68,8 +68,8 @@ func TestTimeline_ACrashIsAGapAndAPauseIsNot(t *testing.T) {
 		assert.Equal(t, []string{"run a", "gap a", "run b", "pause b", "run b"},
 			each(spans, func(s query.Span) string { return string(s.Kind) + " " + s.Run.ID }))
 		assert.InDelta(t, 16, track.Down.Seconds(), 2, "the heartbeat timeout, and the two starts")
-		c.shows("/groups/default#timeline", "crashed on a", "2 owners")
-		c.shows("/subscriptions/s#runs", "Runs 3", "paused x", "crashed")
+		c.shows("/groups/default#timeline", "a went stale", "2 owners")
+		c.shows("/subscriptions/s#runs", "Runs 3", "paused x", "stale")
 	})
 }
 
@@ -172,7 +172,7 @@ func TestGroupPage_ShowsWorkersThatChooseTheirOwnWork(t *testing.T) {
 		f.beat("a", "x", "y")
 		f.shows("/groups/default", "2 of 3 subscriptions running on 1 worker",
 			"1 subscription is without a worker",
-			"× stale", "work-gone under a minute left by gone, which is stale",
+			"× stale", "work-gone under a minute left by gone, which went stale",
 			"To see rollouts here, send the label version")
 	})
 }

@@ -28,14 +28,14 @@ func TestFoldHandovers_ACleanHandoverIsOneRowAndAnAlarmIsNotHidden(t *testing.T)
 		f.start("default", "new", "2", "s")
 		f.live(time.Second)
 		f.shows("/events?group=default#events",
-			"new joined. peer.joined 00:00:00 old shut down. It handed s over to new. 5 events 00:00:00 old joined.")
+			"new joined. peer.joined 00:00:00 old stopped. It handed s over to new. 5 events 00:00:00 old joined.")
 		f.shows(f.link("/events", "5 events"), "new took s over from old. orphan.resolved", "orphan.escalated")
 
 		f.leave("new", 0)
 		f.live(2 * time.Minute)
 		f.start("default", "late", "2", "s")
 		f.live(time.Second)
-		f.shows("/events#events", "new shut down. It needed a successor for s.",
+		f.shows("/events#events", "new stopped. It needed a successor for s.",
 			"Alarm: new left s without a worker.", "late took s over from new.")
 	})
 }

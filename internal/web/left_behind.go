@@ -33,11 +33,14 @@ func (p *screen) withoutWorker(workers int) node {
 
 func (p *screen) leftBehindRow(left *query.LeftBehind) views.Row {
 	o := &left.First
-	how := map[model.Status]string{
-		model.StatusStale: "left by {}, which is stale", model.CauseDropped: "dropped by {}",
-	}[o.Cause]
-	if o.EndUncertain {
+	how := "left by {}, which " + model.StatusTerminated.Word(o.Intent)
+	switch {
+	case o.EndUncertain:
 		how = "left by {}, whose deadline has passed"
+	case o.Cause == model.StatusStale:
+		how = "left by {}, which went stale"
+	case o.Cause == model.CauseDropped:
+		how = "dropped by {}"
 	}
 	alarm := when(!left.Placed && !o.Status.NeedsPerson && left.AlarmAt.After(p.now),
 		textf("· alarm in {}", timeOf("deadline", left.AlarmAt, coarseAge(left.AlarmAt.Sub(p.now)))))
@@ -47,7 +50,7 @@ func (p *screen) leftBehindRow(left *query.LeftBehind) views.Row {
 		all(
 			span(
 				"by",
-				textf(pick(how != "", how, "left by {}, which shut down"), p.shortPeerLink(o.Group, o.InstanceID)),
+				textf(how, p.shortPeerLink(o.Group, o.InstanceID)),
 				span("dim unbroken", alarm),
 			),
 			when(!left.Placed, p.takeoverActions(left)),

@@ -99,7 +99,7 @@ func (p *screen) dismissedNote(instance string) node {
 }
 
 func causeOf(o *query.Orphan) views.Status {
-	return leavingStatus(o.Cause, o.EndUncertain, o.Overdue)
+	return leavingStatus(o.Cause, o.Intent, o.EndUncertain, o.Overdue)
 }
 
 func orphanStatus(o *query.Orphan) views.Status {
@@ -127,7 +127,8 @@ func (p *screen) orphanRow(o *query.Orphan) views.Row {
 		o,
 		row(elementID("o", o.ID), all(p.subscriptionLink(o.Group, o.Subscription), p.inGroup(o.Group)),
 			views.Badge(orphanStatus(o)), p.orphanAge(o),
-			all(p.peerLink(o.Group, o.InstanceID), subline(causeOf(o).Label, enumWords(o.Intent), p.orphanDeadline(o))),
+			all(p.peerLink(o.Group, o.InstanceID),
+				subline(causeOf(o).Label, intentNote(o.Intent, o.Cause != model.StatusDraining), p.orphanDeadline(o))),
 			all(p.orphanOutcome(o), subline(name(o.DismissReason)), p.orphanActions(o))),
 	)
 }

@@ -97,8 +97,9 @@ func (p *screen) tiles() node {
 	only(paramStatus, string(model.StatusHealthy), g.Peers[model.StatusHealthy])
 	only(paramStatus, string(model.StatusDraining), g.Peers[model.StatusDraining])
 	add(toneAttention, "Stale", stale, p.inSameGroup(p.route, paramStatus, string(model.StatusStale)),
-		pick(g.Replaced > 0, "+"+formatThousands(g.Replaced)+" replaced", ""))
-	only(paramStatus, string(model.StatusTerminated), g.Peers[model.StatusTerminated])
+		pick(g.Replaced > 0, "+"+formatThousands(g.Replaced)+" without work", ""))
+	add(toneNeutral, "Ended", g.Peers[model.StatusTerminated],
+		p.inSameGroup(p.route, paramStatus, string(model.StatusTerminated)), "")
 	only(paramFlag, flagOverdue, g.Overdue)
 	only(paramFlag, flagStuck, g.Stuck)
 	only(paramFlag, flagFlapping, g.Flapping)

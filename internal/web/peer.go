@@ -33,8 +33,8 @@ func (p *screen) peer() []node {
 	}
 	subs := each(x.Subscriptions, func(s string) node { return p.subscriptionLink(x.Group, s) })
 	detail := views.Detail("peer", all(name(p.id), subline(name(x.Group))),
-		block("state", views.Badge(peerStatus(&x)), span("big", p.drainTime(&x)), dim(enumWords(n.Intent)),
-			span("", inFlightText(&x)), flags(&x)),
+		block("state", views.Badge(peerStatus(&x)), span("big", p.drainTime(&x)),
+			dim(intentNote(n.Intent, !isLeaving(&x))), span("", inFlightText(&x)), flags(&x)),
 		when(len(x.Refusals) > 0, banner("refusals", views.ToneWarn, textf("Fix this worker"),
 			join("; ", each(x.Refusals, func(r *state.RefusedMessage) node { return name(r.String()) })))),
 		when(len(x.Typos) > 0,
@@ -150,8 +150,8 @@ func (p *screen) formerPeer(key model.PeerKey) []node {
 			block("state", views.Badge(status(toneNeutral, "Gone")), dim("This page is made from its last events.")),
 			views.Facts(fact("Joined", p.clock(last[model.EventPeerJoined])),
 				fact("Shutdown announced", p.clock(last[model.EventPeerDraining])),
-				fact("Turned stale", p.clock(last[model.EventPeerStale])),
-				fact("Terminated", p.clock(last[model.EventPeerTerminated])),
+				fact("Went stale", p.clock(last[model.EventPeerStale])),
+				fact("Ended", p.clock(last[model.EventPeerTerminated])),
 				fact("Forgotten", p.clock(last[model.EventPeerRemoved]))),
 			section("Subscriptions", items("tags", each(slices.Compact(subs), func(s string) node {
 				return p.subscriptionLink(key.Group, s)

@@ -46,9 +46,9 @@ func (p *screen) peers(limit int) node {
 		p.emptyListText("No worker matches.", "No worker matches."))
 	return t.ifEmpty(empty).note(join(" · ", nodes(
 		p.linkTo(withStatus(model.StatusTerminated),
-			plural(g.Peers[model.StatusTerminated], "1 terminated worker", "{} terminated workers")),
+			plural(g.Peers[model.StatusTerminated], "1 worker that has ended", "{} workers that have ended")),
 		p.linkTo(withStatus(model.StatusStale),
-			plural(g.Replaced, "1 replaced worker", "{} replaced workers")))))
+			plural(g.Replaced, "1 stale worker without work", "{} stale workers without work")))))
 }
 
 func peerColumns() []views.Column {
@@ -109,18 +109,36 @@ func peerStatus(x *query.Peer) views.Status {
 	if x.Stuck && x.Status == model.StatusHealthy {
 		return status(flagStuck, "Stuck")
 	}
-	return leavingStatus(x.Status, x.EndUncertain, x.Overdue)
+	return leavingStatus(x.Status, intentOf(x), x.EndUncertain, x.Overdue)
+}
+
+func intentOf(x *query.Peer) model.Intent {
+	if x.Shutdown == nil {
+		return ""
+	}
+	return x.Shutdown.Intent
 }
 
 // leavingStatus returns a worker's badge. A terminated worker that may still be working shows as draining or overdue.
-func leavingStatus(st model.Status, due, overdue bool) views.Status {
-	switch {
+func leavingStatus(st model.Status, intent model.Intent, due, overdue bool) views.Status {
+	switch word := st.Word(intent); {
 	case overdue:
 		return status(toneWarning, "Overdue")
 	case due:
 		return status(toneChanging, "Draining")
+	case word == string(model.Crashed):
+		return status(toneAttention, capitalise(word))
+	default:
+		return status(string(st), capitalise(word))
 	}
-	return status(string(st), capitalise(string(st)))
+}
+
+// intentNote returns the reason for a shutdown, unless it is the usual one, or the word "crashed" beside it says it.
+func intentNote(intent model.Intent, hasEnded bool) node {
+	if intent == model.IntentHealthFailure {
+		return when(!hasEnded, "crashing")
+	}
+	return when(intent != model.IntentGraceful, enumWords(intent))
 }
 
 func flags(x *query.Peer) node {
@@ -215,7 +233,7 @@ func labelColumns() []views.Column {
 		{Name: "Healthy", Width: views.WidthCount},
 		{Name: "Draining", Width: views.WidthCount},
 		{Name: "Stale", Width: views.WidthCount},
-		{Name: "Terminated", Width: views.WidthCount},
+		{Name: "Ended", Width: views.WidthCount},
 		{Name: "Overdue", Width: views.WidthCount},
 		{Name: "With orphans", Width: views.WidthCount},
 	}

@@ -170,7 +170,8 @@ func problemsFirst(seats []query.WorkerTile) []query.WorkerTile {
 func (p *screen) workerRowNote(s *query.WorkerTile) node {
 	return join(" · ", nodes(
 		when(s.Status == model.StatusDraining, coloured(toneChanging, "drains", p.countdown(s.Deadline, false))),
-		when(s.Status == model.StatusStale || s.Status == model.StatusTerminated, coloured(toneAttention, s.Status)),
+		when(s.Status == model.StatusStale, coloured(toneAttention, s.Status)),
+		when(s.Status == model.StatusTerminated, coloured(toneAttention, pick(s.Overdue, "overdue", "ended"))),
 		when(s.Cordoned, coloured(toneAttention, "cordoned")),
 		stateCounts(s.SubscriptionTiles),
 		when(s.Load > 0, dim(fmt.Sprintf("load %.2f×", s.Load))),

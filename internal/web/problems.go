@@ -88,7 +88,7 @@ func (p *screen) problemRow(t *query.Cause, advice node) views.Row {
 	s := x.Status
 	s.Since = t.Since
 	s.NeedsPerson = t.NeedsPerson
-	help := when(t.NeedsPerson, subline(views.Help(p.BasePath, string(t.State))))
+	help := when(t.NeedsPerson, subline(views.Help(p.BasePath, s.DisplayName())))
 	r := row(elementID("t", x.Group, string(t.State), t.Kind), what, p.state(&s),
 		all(cause, advice), all(rowActions(remedies, subject), help))
 	r.Key = stateStatus(&s).Key
@@ -118,11 +118,11 @@ func (p *screen) orphanProblemRows(group string, h *health.Group) (rows []views.
 		remedies := p.actionLink("Dismiss", "dismiss", paramGroup, group, paramWork, workStill, paramAll, "1")
 		subject := countNoun(t.Count, "subscription", "subscriptions")
 		if t.LostAs != "" { // no orphan is left to dismiss
-			subject, label = "Last workers", "Crashed"
+			subject, label = "Last workers", capitalise(t.LostAs.Word(model.IntentHealthFailure))
 			remedies = p.actionLink("Forget", "forget", paramGroup, group, paramStatus, string(t.LostAs), paramAll, "1")
 		}
 		if g.InCrashLoops > 0 {
-			label, section = capitalise(model.WordCrashLoop), "crash-loop"
+			label, section = capitalise(model.WordCrashLoop), model.WordCrashLoop
 			remedies = nil
 		}
 		switch t.Kind {

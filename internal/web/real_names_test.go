@@ -29,9 +29,9 @@ func TestPeers_FoldAStaleWorkerOnceItIsReplaced(t *testing.T) {
 		f.crash("gone")
 		f.shows("/", "1 Stale", "gone Stale")
 		f.beat("next", "work-gone")
-		f.shows("/", "0 Stale +1 replaced")
+		f.shows("/", "0 Stale +1 without work")
 		assert.NotContains(t, f.reads("/#peers"), "gone Stale")
-		f.shows(f.link("/", "1 replaced worker"), "gone Stale")
+		f.shows(f.link("/", "1 stale worker without work"), "gone Stale")
 	})
 }
 

@@ -148,6 +148,9 @@ func trackTotals(track *query.Track) node {
 // runEnd renders how a run ended, and on which worker.
 func (p *screen) runEnd(run *state.Run) node {
 	where := all(podName(run.ID), when(run.Version != "", textf("({})", run.Version)))
+	if ending := run.WorkerEnding(); ending != "" {
+		return cmp.Or(textf("{} {}: {}", where, ending.Verb(), run.Detail), textf("{} {}", where, ending.Verb()))
+	}
 	how := nodeOf(enumWords(run.End) + pick(run.End == model.RunMoved, " from", " on"))
 	return cmp.Or(textf("{} {}: {}", how, where, run.Detail), textf("{} {}", how, where))
 }
@@ -158,7 +161,7 @@ func (p *screen) runs(key model.SubscriptionKey) node {
 	return when(len(runs) > 0, tableExcerpt(p, "runs", "Runs", runColumns(), listOf(runs, len(runs)),
 		func(run *query.Run) views.Row {
 			ended := all(
-				coloured(pick(run.End.Bad(), toneAttention, ""), enumWords(run.End)),
+				coloured(pick(run.End.Bad(), toneAttention, ""), cmp.Or(string(run.WorkerEnding()), enumWords(run.End))),
 				subline(name(run.Detail)),
 			)
 			id := elementID("run", decimal(run.Token), run.ID, run.Incarnation, run.GrantedAt.String())

@@ -172,9 +172,9 @@ func describeEvent(e *model.Event) (sentence, cause string) {
 	case model.EventSubscriptionResumed:
 		return subject(d, "is resumed.", "are resumed."), ""
 	case model.EventRunFailed:
-		return subject(d, string(d.End)+" on "+peer+".", ""), clip(d.Detail, maxMessageDetail)
+		return describeBadRuns(d), clip(d.Detail, maxMessageDetail)
 	case model.EventOrphanDetected, model.EventOrphanEscalated:
-		return describeOrphans(d), fmt.Sprintf("%s is %s.", peer, d.Cause)
+		return describeOrphans(d), peer + " " + describeCause(d) + "."
 	case model.EventRolloutJudged:
 		version := clipName(cmp.Or(d.Version, "the new workers"))
 		return fmt.Sprintf("The rollout of %s %s is %s.", version, inGroup(d), d.Verdict),
@@ -188,6 +188,25 @@ func describeEvent(e *model.Event) (sentence, cause string) {
 		" ",
 	)
 	return strings.TrimSuffix(string(e.Type)+": "+about, ": ") + ".", clip(d.Reason, maxMessageDetail)
+}
+
+func describeBadRuns(d *model.EventData) string {
+	worker := clipName(d.InstanceID)
+	if d.End != model.RunCrashed {
+		return subject(d, "failed on "+worker+".", "")
+	}
+	return subject(d, "ran on "+worker+", which "+cmp.Or(d.WorkerEnd, model.Crashed).Verb()+".", "")
+}
+
+// describeCause says what a worker has done to orphan its work.
+func describeCause(d *model.EventData) string {
+	switch d.Cause { //nolint:exhaustive // a healthy worker has no orphans
+	case model.StatusDraining:
+		return "is draining"
+	case model.CauseDropped:
+		return "dropped that work"
+	}
+	return model.Ending(d.Cause.Word(d.Intent)).Verb()
 }
 
 // describeOrphans names the state of the subscriptions that a worker has left, or is leaving.

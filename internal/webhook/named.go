@@ -39,7 +39,8 @@ func (e *Webhooks) Put(ctx context.Context, name string, req Registration, dryRu
 	wanted.Name = name
 	var old, next *state.Webhook
 	plan := func(s *state.State, now time.Time) (err error) {
-		if old, next = e.namesake(s, wanted), wanted; old != nil {
+		old, next = e.namesake(s, wanted), wanted
+		if old != nil {
 			next, err = e.replaced(old, wanted, req.Secret != "", now)
 		}
 		return cmp.Or(err, e.admit(s, next))

@@ -26,6 +26,6 @@ func TestOrphansDismissesAllThatAreNamedOrNone(t *testing.T) {
 	assert.Equal(t, 4, strings.Count(s.prints("orphans"), "orp_"))
 	s.prints("orphans", "dismiss", "ledger, mail", "--group", "eu", "--reason", "retired")
 	s.prints("orphans", "dismiss", fmt.Sprint(items(t, s.get("/v1/orphans?group=us"))[0]["id"]))
-	assert.Regexp(t, `NOTE eu stock w terminated \S+ orp_\w+ -$`, s.prints("orphans"))
+	assert.Regexp(t, `NOTE eu stock w stopped \S+ orp_\w+ -$`, s.prints("orphans"))
 	assert.Equal(t, 2, strings.Count(s.prints("orphans", "--all"), "dismissed: retired"))
 }

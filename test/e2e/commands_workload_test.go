@@ -49,11 +49,11 @@ func TestWorkloadWaitEndsWithTheRolloutsVerdict(t *testing.T) {
 
 	agent("new", "v3", forEver)
 	awaitJoin(s, "new")
-	assert.Equal(t, "old is asked to drain old has left", s.prints("drain", "old", "--wait"))
+	assert.Equal(t, "old is asked to drain old has stopped", s.prints("drain", "old", "--wait"))
 	complete := wait("v3", "1m")
 	assert.Zero(t, complete.code, complete.err)
 	assert.Contains(t, complete.out, "4 of 4 subscriptions")
-	assert.Regexp(t, `s-0 served new .* first v1 \d+ .* new v3 \d+ - -$`, s.prints("workload", "history", "default", "s-0"))
+	assert.Regexp(t, `s-0 running new .* first v1 \d+ .* new v3 \d+ - -$`, s.prints("workload", "history", "default", "s-0"))
 }
 
 func TestWorkloadApplyChecksAllFilesFirstAndListsChangedSettings(t *testing.T) {
@@ -72,7 +72,7 @@ func TestWorkloadApplyChecksAllFilesFirstAndListsChangedSettings(t *testing.T) {
 		s.prints("workload", "apply", "--dry-run", file("group: a\nsubscriptions: ['p-{1..3}']")))
 	assert.Regexp(t, "p-1 paused .* p-2 paused",
 		s.prints("workload", "pause", "a", "p-{1..2}", "--reason", "x", "--for", "1d"))
-	assert.Contains(t, s.prints("workload", "resume", "a", "--all"), "p-2 waiting")
+	assert.Contains(t, s.prints("workload", "resume", "a", "--all"), "p-2 without a worker")
 	assert.Contains(t, operate(t, s.url, "workload", "retry", "a", "--all").err, "nothing was done")
 }
 
@@ -93,7 +93,7 @@ func TestCordonWaitsForASuccessorThatDoesNotStart(t *testing.T) {
 		beat("a", object{"follows": beat("a", object{"subscriptions": []string{"s"}})["revision"]})
 	})
 	waited := operate(t, s.url, "cordon", "a", "--wait-timeout", "15s")
-	assert.Contains(t, waited.err, "a has stopped s, but no other worker serves it yet")
+	assert.Contains(t, waited.err, "a has stopped s, but no other worker runs it yet")
 }
 
 func TestMoveAndCordonWaitForTheirEffect(t *testing.T) {
@@ -109,6 +109,6 @@ func TestMoveAndCordonWaitForTheirEffect(t *testing.T) {
 	assert.Regexp(t, `a healthy .* cordoned`, s.prints("workers"))
 	assert.Contains(t, operate(t, s.url, "workload", "move", "default", "s", "--to", "a").err, `"a" is cordoned`)
 	assert.Equal(t, "a is not cordoned", s.prints("uncordon", "a"))
-	assert.Regexp(t, `s served a - \S+ pinned to a`, s.prints("workload", "move", "default", "s", "--wait"))
+	assert.Regexp(t, `s running a - \S+ pinned to a`, s.prints("workload", "move", "default", "s", "--wait"))
 	assert.Contains(t, operate(t, s.url, "uncordon", "typo").err, "check --group")
 }

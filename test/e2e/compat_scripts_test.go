@@ -95,11 +95,7 @@ func (term terminal) run(l scriptLine) (results []string) {
 		t.Cleanup(func() { _ = cmd.Wait() }) // it reports the kill
 		return nil
 	case "await":
-		require.EventuallyWithT(t, func(c *assert.CollectT) {
-			out, err := term.bash(ctx, l.command).CombinedOutput()
-			assert.NoError(c, err, "%s", out)
-		}, patience, 300*time.Millisecond, "this line succeeded with the release: %s", l.command)
-		return nil
+		return term.await(ctx, l.command)
 	}
 	cmd := term.bash(ctx, l.command)
 	cmd.Stderr = t.Output()
@@ -109,6 +105,19 @@ func (term terminal) run(l scriptLine) (results []string) {
 		return []string{exit} // the output is of another kind then
 	}
 	return append([]string{exit}, resultsIn(t, l.kind, string(out))...)
+}
+
+// await repeats a command until it succeeds, which has no result. Giving up is a result.
+func (term terminal) await(ctx context.Context, command string) []string {
+	for began := time.Now(); ; time.Sleep(300 * time.Millisecond) {
+		out, err := term.bash(ctx, command).CombinedOutput()
+		switch {
+		case err == nil:
+			return nil
+		case time.Since(began) > patience:
+			return []string{fmt.Sprintf("no success: %q", out)}
+		}
+	}
 }
 
 var (
@@ -172,7 +181,11 @@ func recordScripts(t *testing.T) {
 		term := newTerminal(t, build)
 		text = append(text, "# "+s.title)
 		for _, l := range s.lines {
-			text = append(text, strings.Join(append([]string{l.kind + " " + l.command}, term.run(l)...), "\n\t"))
+			results := term.run(l)
+			if l.kind == "await" {
+				require.Empty(t, results, l.command)
+			}
+			text = append(text, strings.Join(append([]string{l.kind + " " + l.command}, results...), "\n\t"))
 		}
 		text = append(text, "")
 	}
@@ -191,7 +204,7 @@ func TestCompatScriptsReadTheSame(t *testing.T) {
 			var found []string
 			for _, l := range s.lines {
 				got := term.run(l)
-				if gone := lost(l.results, got); len(gone) > 0 {
+				if gone := lost(l.results, got); len(gone) > 0 || (l.kind == "await" && got != nil) {
 					found = append(found, l.command)
 					t.Logf("%s\nthe release gave: %s\nthis tree gives: %s", l.command,
 						strings.Join(gone, "; "), strings.Join(lost(got, l.results), "; "))

@@ -21,10 +21,9 @@ func TestMakefile_SelectsOnlyTestsThatExist(t *testing.T) {
 	require.NotEmpty(t, commands)
 	for _, match := range commands {
 		command, patterns := match[0], match[1]
-		tags := regexp.MustCompile(`-tags (\S+)`).FindStringSubmatch(command)
-		require.NotNil(t, tags, "no tags in %s", command)
+		tags := strings.TrimPrefix(regexp.MustCompile(`-tags \S+`).FindString(command), "-tags ")
 		packages := regexp.MustCompile(`\./[\w/]+`).FindAllString(command, -1)
-		listed, err := goList(root, tags[1], packages...)
+		listed, err := goList(root, tags, packages...)
 		require.NoError(t, err)
 		var names []string
 		for _, p := range listed {

@@ -260,8 +260,8 @@ groups:
         expr: max by (job, namespace, group) (coordsvc_subscriptions_unserved) > 0
         labels: { severity: critical }
         annotations:
-          summary: "{{ $value }} subscriptions of {{ $labels.group }} are not served."
-          description: "No worker serves {{ $value }} declared subscriptions of the group {{ $labels.group }}. `coordsvc workload show` shows the cause."
+          summary: "{{ $value }} subscriptions of {{ $labels.group }} are without a worker."
+          description: "No worker runs {{ $value }} declared subscriptions of the group {{ $labels.group }}. `coordsvc workload show` shows the cause."
           runbook_url: "{{ with $externalLabels.coordsvc_url }}{{ . }}/{{ end }}docs/runbooks.md#coordsvcsubscriptionsunserved"
           dashboard_path: /subscriptions?group={{ $labels.group | urlquery }}
 

@@ -141,11 +141,11 @@ func (o *operator) report(body []byte) {
 		{"", d.InstanceID},
 		{"group ", onlyWithout(d.InstanceID, d.Group)},
 		{"cause ", d.Cause},
-		{"nobody serves ", strings.Join(d.Uncovered, ", ")},
+		{"without a worker: ", strings.Join(d.Uncovered, ", ")},
 		{"claimed by ", d.Claimant},
 		{"ended as ", d.Resolution},
 		{"", d.Subscription},
-		{"served by ", strings.Join(d.Peers, ", ")},
+		{"running on ", strings.Join(d.Peers, ", ")},
 	} {
 		if p.text != "" {
 			parts = append(parts, p.name+p.text)

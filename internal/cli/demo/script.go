@@ -58,7 +58,7 @@ func (f *fleet) rareTroubles(round int) []scene {
 	}
 	scenes := []scene{
 		{1, func(context.Context) {
-			f.printf("search-4 begins to report catalogue.en, which search-1 serves: duplicate processing")
+			f.printf("search-4 begins to report catalogue.en, which search-1 runs: duplicate processing")
 			w("search-4").change(func() { w("search-4").extra = "catalogue.en" })
 		}},
 		{2, func(ctx context.Context) {
@@ -70,7 +70,7 @@ func (f *fleet) rareTroubles(round int) []scene {
 			w("search-3").change(func() { w("search-3").hung = true })
 		}},
 		{4.5, func(context.Context) {
-			f.printf("search-4 stops serving catalogue.en")
+			f.printf("search-4 stops running catalogue.en")
 			w("search-4").change(func() { w("search-4").extra = "" })
 		}},
 		{5.5, func(context.Context) {

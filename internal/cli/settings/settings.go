@@ -146,7 +146,7 @@ func settings() []*setting {
 	)
 	in(sectionLiveness, groupFlags()...)
 	in(sectionLiveness,
-		duration("peer-retention", "How long a stale or terminated worker without open orphans is kept.",
+		duration("peer-retention", "How long a stale, stopped or crashed worker without open orphans is kept.",
 			func(o *app.Options) *time.Duration { return &o.PeerRetention }),
 		duration("max-drain", "Longest allowed drain timeout.",
 			func(o *app.Options) *time.Duration { return &o.MaxDrain }),

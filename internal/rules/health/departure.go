@@ -94,23 +94,21 @@ func (d *departure) hasFinished() bool {
 	return !d.Dropped && p.Drain != nil && p.Drain.Intent == model.IntentGraceful && p.WorkFinished && !p.TimedOut()
 }
 
-// verbPhrase says how the worker has left, such as "stopped sending heartbeats".
+// verbPhrase says how the worker has left, such as "went stale".
 func (d *departure) verbPhrase() string {
 	switch p := d.Peer; {
 	case d.Absence() != nil:
 		return "restarted without resuming its work"
 	case d.Dropped:
-		return "stopped reporting its work"
+		return "dropped its work"
 	case p.TimedOut():
-		return "stopped sending heartbeats"
+		return model.Stale.Verb()
 	case p.AnnouncedFailure():
-		return "announced a failure"
-	case p.Drain == nil || !p.WorkFinished:
-		return "announced its shutdown and stopped working"
-	case p.Drain.Intent == model.IntentPreemption:
-		return "was preempted"
+		return model.Crashed.Verb()
+	case p.Drain != nil && p.Drain.Intent == model.IntentPreemption:
+		return model.Stopped.Verb() + " for a preemption"
 	}
-	return "shut down in order"
+	return model.Stopped.Verb()
 }
 
 // describeDepartures says who left last, how and when, and what the lost workers have in common. The list must not be

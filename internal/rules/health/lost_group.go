@@ -1,6 +1,7 @@
 package health
 
 import (
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/model/spelling"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
@@ -15,10 +16,15 @@ func (t *Problem) describeLostWorkers(s *state.State, group string) {
 	if lost == 0 {
 		return
 	}
-	t.LostAs = s.Peers.LastOfGroup(group).First(1)[0].Status
-	t.What = "its last worker has crashed"
+	first := s.Peers.LastOfGroup(group).First(1)[0]
+	t.LostAs = first.Status
+	ending := model.Crashed
+	if first.TimedOut() {
+		ending = model.Stale
+	}
+	t.What = "its last worker " + ending.Verb()
 	if lost > 1 {
-		t.What = "its last " + spelling.WithCommas(lost) + " workers have crashed"
+		t.What = "its last " + spelling.WithCommas(lost) + " workers " + ending.Verb()
 	}
 	t.Advice = "Start a worker. If the group is no longer needed, forget its workers on the dashboard."
 }

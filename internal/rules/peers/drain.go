@@ -28,7 +28,7 @@ func (r Rules) CancelDrain(d *state.Draft, name string) error {
 	old := r.CurrentPeer(d, name)
 	switch {
 	case old == nil:
-		return model.NotFound("peer", strings.Join(state.Parts(name), "/"))
+		return model.NotFound("worker", strings.Join(state.Parts(name), "/"))
 	case old.Status == model.StatusTerminated:
 		return model.ErrPeerTerminated
 	case old.Status != model.StatusDraining:

@@ -138,7 +138,7 @@ func archiveResolvedOrphans(d *state.Draft, p *state.Peer) bool {
 	resolve(d, p, model.ResolvedRecovered, "", func(o *state.Orphan) bool { return serves[o.Subscription] })
 	resolve(d, p, model.ResolvedDismissed, "", func(o *state.Orphan) bool {
 		if !room.take(o.Subscription) {
-			o.Reason = "the peer has too many dropped subscriptions"
+			o.Reason = "the worker has too many dropped subscriptions"
 		}
 		return o.Reason != ""
 	})

@@ -14,7 +14,7 @@ func Cordon(d *state.Draft, k model.PeerKey, reason string) (*state.Peer, error)
 	old := d.Peers.Get(state.PeerName(k))
 	switch {
 	case old == nil:
-		return nil, model.NotFound("peer", k.Group+"/"+k.InstanceID)
+		return nil, model.NotFound("worker", k.Group+"/"+k.InstanceID)
 	case old.Placement == nil || d.Workloads.Of(k.Group).WatchOnly:
 		return nil, model.ErrNotPlaced
 	}
@@ -35,7 +35,7 @@ func Cordon(d *state.Draft, k model.PeerKey, reason string) (*state.Peer, error)
 func Uncordon(d *state.Draft, k model.PeerKey) error {
 	old := d.Peers.Get(state.PeerName(k))
 	if old == nil {
-		return model.NotFound("peer", k.Group+"/"+k.InstanceID)
+		return model.NotFound("worker", k.Group+"/"+k.InstanceID)
 	}
 	if old.Cordon != nil {
 		p := *old

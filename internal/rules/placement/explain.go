@@ -81,7 +81,7 @@ func obstacleTexts() map[string]string {
 		"awaiting_return": "It waits for the return of its last owner.",
 		"failing":         "It keeps failing, and waits for its next try.",
 		"failed":          "Its last run has failed, and it waits for its next try.",
-		"claimed":         "A peer has claimed it.",
+		"claimed":         "A worker has claimed it.",
 		"gathering":       "It waits for more workers to report, because its group is new or was restored.",
 		"no_room":         "No worker can take it now.",
 		"no_worker":       "No healthy worker offers it.",
@@ -95,7 +95,11 @@ func summaryOf(s *state.State, x *state.Placement) string {
 		if objection, found := x.Reason.Objection(); found {
 			why = "The objection to a worker with less load was that it " + objection
 		}
-		summary := fmt.Sprintf("It is %s on %s. %s.", x.Phase, x.Owner.ID, why)
+		doing := map[model.Phase]string{
+			model.PhaseServing: model.WordRunning + " on", model.PhaseStarting: model.WordHandingOver + " to",
+			model.PhaseStopping: model.WordHandingOver + " from",
+		}[x.Phase]
+		summary := fmt.Sprintf("It is %s %s. %s.", doing, x.Owner.ID, why)
 		if x.Failing() && x.DownSince.IsZero() {
 			summary += fmt.Sprintf(" It makes progress, but its last %d runs have failed or crashed.", x.Streak)
 		}
@@ -105,7 +109,7 @@ func summaryOf(s *state.State, x *state.Placement) string {
 	case s.Workloads.Of(x.Group).WatchOnly:
 		return "Its workload has placement turned off."
 	case len(runnersOf(s, x)) > 0:
-		return "A peer runs it that did not get it from coordsvc."
+		return "A worker runs it that did not get it from coordsvc."
 	}
 	if words, found := obstacleTexts()[Obstacle(s, x)]; found {
 		return words

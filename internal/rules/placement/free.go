@@ -32,7 +32,7 @@ func (o *placementUpdate) place() {
 		// A peer has an open assignment for this subscription, so do not place it. Poll, because the end of an
 		// assignment triggers no evaluation.
 		poll := o.d.Now.Truncate(assignmentPoll).Add(assignmentPoll)
-		o.waitsUntil(poll, "It is placed, unless a peer still has an assignment for it.")
+		o.waitsUntil(poll, "It is placed, unless a worker still has an assignment for it.")
 	case choice.Fits(s, o.peer(o.Next), o.Placement) && !s.Fleets.Gathering(o.Group):
 		// Use the successor that was chosen when the subscription was revoked. Choosing again could undo a balancing
 		// move.

@@ -44,7 +44,7 @@ func (o *placementUpdate) loseOwner(p *state.Peer) {
 		case optedOut:
 			o.setRunEnd(model.RunRemoved, "the worker no longer sends can_serve")
 		case p == nil:
-			o.setRunEnd(model.RunRemoved, "the peer was removed")
+			o.setRunEnd(model.RunRemoved, "the worker was forgotten")
 		default:
 			o.crash(p)
 		}

@@ -221,7 +221,7 @@ func (o *placementUpdate) whyOwnerMustStop(p *state.Peer) (end model.RunEnd, det
 	}
 	if o.d.Peers.CountHealthyWatched(o.Group) > 0 &&
 		slices.ContainsFunc(runnersOf(&o.d.State, o.Placement), servesByRight) {
-		return model.RunMoved, "a worker without can_serve serves it"
+		return model.RunMoved, "a worker without can_serve runs it"
 	}
 	return "", ""
 }

@@ -33,6 +33,13 @@ func (o *placementUpdate) recordRun(endedAt time.Time) state.Run {
 	if run.End == "" { // release e4b7771 told the owner to stop, and recorded no cause
 		run.End = model.RunMoved
 	}
+	switch p := o.peer(run.ID); {
+	case p == nil || p.Process() != run.Process:
+	case run.End == model.RunCrashed && p.TimedOut():
+		run.Ending = model.Stale
+	case run.End == model.RunDrained && p.AnnouncedFailure():
+		run.Ending = model.Crashed
+	}
 	if run.Token >= o.ConfigRevision && !run.ReadyAt.IsZero() &&
 		run.EndedAt.Sub(run.ReadyAt) >= failures.MinHealthyRun {
 		o.NewConfig = false
@@ -122,7 +129,7 @@ func (b *failureBatch) add(d *state.Draft, run *state.Run) {
 	}
 	*b = append(*b, model.EventData{
 		Group: run.Group, InstanceID: run.ID, Incarnation: run.Incarnation, Subscriptions: []string{run.Subscription},
-		Version: run.Version, End: run.End, Detail: run.Detail,
+		Version: run.Version, End: run.End, WorkerEnd: run.WorkerEnding(), Detail: run.Detail,
 	})
 }
 

@@ -102,7 +102,7 @@ func Refuse(s *state.State, a model.UsageKey, format string, args ...any) error 
 	reason := fmt.Sprintf(format, args...)
 	heldByPeers := a.Resource == model.ResourcePeers || a.Resource == model.ResourceMemory
 	if heldByPeers && s.Peers.Orphaned(a.Group) > 0 {
-		reason += "; its ended peers with open orphans count until you forget them"
+		reason += "; its ended workers with open orphans count until you forget them"
 	}
 	return &model.QuotaError{UsageKey: a, Reason: reason}
 }

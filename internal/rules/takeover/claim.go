@@ -22,7 +22,7 @@ func (r Rules) Claim(
 	claimant := r.peers().CurrentPeer(d, state.Name(k.Group, id))
 	switch {
 	case claimant != nil && claimant.Gone():
-		return nil, false, fmt.Errorf("%w: %s is %s, and only a healthy peer can claim", model.ErrClaimantUnfit, id,
+		return nil, false, fmt.Errorf("%w: %s is %s, and only a healthy worker can claim", model.ErrClaimantUnfit, id,
 			claimant.Status)
 	case claimant.IsReplacement():
 		return nil, false, fmt.Errorf("%w: %s is a replacement, and takes no other work", model.ErrClaimantUnfit, id)
@@ -44,7 +44,7 @@ func (r Rules) Claim(
 		}
 	}
 	if d.Claims.CountOwnedBy(k.Group, id) >= r.maxOpen() {
-		return nil, false, fmt.Errorf("%w: %s has %d active claims; it must serve or release some first",
+		return nil, false, fmt.Errorf("%w: %s has %d active claims; it must run or release some first",
 			model.ErrLimit, id, r.maxOpen())
 	}
 	c := &state.Claim{

@@ -168,7 +168,7 @@ func (r Rules) checkPlan(d *state.Draft, p *state.Plan, currentBasis string) err
 		}
 	}
 	if currentBasis != p.Basis {
-		return &model.ChangedError{What: "peers joined or left, or their number of subscriptions changed"}
+		return &model.ChangedError{What: "workers joined or left, or their number of subscriptions changed"}
 	}
 	return nil
 }
@@ -216,9 +216,9 @@ func (r Rules) AssignPlanned(d *state.Draft) {
 func (r Rules) whyOutdated(d *state.Draft, group string, c *model.Choice) string {
 	switch {
 	case !r.isVacant(&d.State, d.Now, group, &c.Vacancy):
-		return fmt.Sprintf("subscription %q is served, claimed, assigned or orphaned again", c.Subscription)
+		return fmt.Sprintf("subscription %q is running, claimed, assigned or orphaned again", c.Subscription)
 	case !canTakeOver(&d.State, d.Peers.Get(state.Name(group, c.TargetInstanceID))):
-		return fmt.Sprintf("peer %q cannot take work over any more", c.TargetInstanceID)
+		return fmt.Sprintf("worker %q cannot take work over any more", c.TargetInstanceID)
 	}
 	return ""
 }

@@ -67,9 +67,9 @@ func quickStart(t *testing.T) string {
 	t.Helper()
 	agents := regexp.MustCompile(`(?m)^coordsvc agent .*`).FindAllString(string(read(t, filepath.Join(root, "README.md"))), -1)
 	return "\nmkdir empty && cd empty" + serves + strings.Join(agents, "\n") + `
-until coordsvc workload show shop | grep 'served *worker-1'; do kill -0 $one; sleep 1; done
+until coordsvc workload show shop | grep 'running *worker-1'; do kill -0 $one; sleep 1; done
 kill -9 $one
-until [ $(coordsvc workload show shop | grep -c 'served *worker-2') = 4 ]; do kill -0 $two; sleep 1; done
+until [ $(coordsvc workload show shop | grep -c 'running *worker-2') = 4 ]; do kill -0 $two; sleep 1; done
 for path in groups/shop static/app.css docs/runbooks.md; do curl -fsS -o /dev/null "$COORDSVC_SERVER/$path"; done
 kill $two; wait $two
 `

@@ -44,7 +44,7 @@ func TestEveryStatusShowsWithoutReloading(t *testing.T) {
 	b.until(status("worker-1") + ` === "Healthy"`)
 	stop()
 	s.post("/v1/shutdowns", map[string]any{"instance_id": "worker-1", "intent": "graceful", "drain_timeout_seconds": 0})
-	b.until(status("worker-1") + ` === "Terminated"`)
+	b.until(status("worker-1") + ` === "Stopped"`)
 	assert.True(t, eval[bool](b, `window.sameDocument === true`), "the page was loaded anew")
 }
 

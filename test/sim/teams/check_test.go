@@ -111,7 +111,7 @@ func (d *day) findFalseEnd(o *outage) string {
 	return ""
 }
 
-var silentFor = regexp.MustCompile(`Cause: (\S+) [^.]*stopped sending heartbeats (?:at least )?(\d+) (s|min) ago`)
+var silentFor = regexp.MustCompile(`Cause: (\S+) [^.]*went stale (?:at least )?(\d+) (s|min) ago`)
 
 // checkStatements demands that no message blames the wrong cause, or calls a worker silent for too long.
 func (d *day) checkStatements() {

@@ -25,7 +25,7 @@ func TestAnHourlyJobPagesOnlyForAMissedRun(t *testing.T) {
 		d.slots[0].terminate()
 		time.Sleep(time.Minute)
 		require.Len(t, d.receivers.all(), 1)
-		assert.Regexp(t, "(?s)task-0 shut down in order .*--next-run-within", d.receivers.all()[0].Text)
+		assert.Regexp(t, "(?s)task-0 stopped .*--next-run-within", d.receivers.all()[0].Text)
 
 		d.operate(func(ctx context.Context, r *replica) error {
 			w := model.DefaultWorkload(group)
@@ -47,6 +47,6 @@ func TestAnHourlyJobPagesOnlyForAMissedRun(t *testing.T) {
 		require.Len(t, d.receivers.all(), 2, "the first page, and its end")
 		time.Sleep(2 * time.Minute)
 		require.Len(t, d.receivers.all(), 3)
-		assert.Regexp(t, "(?s)task-2 shut down in order 90 min ago.*its next run is overdue", d.receivers.all()[2].Text)
+		assert.Regexp(t, "(?s)task-2 stopped 90 min ago.*its next run is overdue", d.receivers.all()[2].Text)
 	})
 }

@@ -34,7 +34,7 @@ func TestRestartsDelayThePageOfALongTimeoutByAtMostOneTimeout(t *testing.T) {
 			}
 			pages := d.receivers.all()
 			require.Len(t, pages, 1, d.story())
-			assert.Regexp(t, "degraded: 2 subscriptions(?s:.*)pod-0 stopped sending heartbeats at least", pages[0].Text)
+			assert.Regexp(t, "degraded: 2 subscriptions(?s:.*)pod-0 went stale at least", pages[0].Text)
 			d.operate(func(_ context.Context, r *replica) error {
 				lost, err := r.Reader().Peer(model.PeerKey{Group: group, InstanceID: "pod-0"})
 				assert.Zero(t, lost.LastSeen, "the last heartbeat went to an earlier leader")

@@ -14,7 +14,7 @@ await_service() { await 'leader: .*epoch' coordsvc status; }
 
 await_workers() { await "^$1$" eval "coordsvc workers --status healthy | grep -c ' healthy '"; }
 
-count_served() { coordsvc workload show "$1" | awk '$2 == "served" { n++; owners += !seen[$3]++ } END { print n, owners }'; }
+count_served() { coordsvc workload show "$1" | awk '$2 == "running" { n++; owners += !seen[$3]++ } END { print n, owners }'; }
 
 # await_owners GROUP SUBSCRIPTIONS OWNERS
 await_owners() { await "^$2 $3$" count_served "$1"; }
@@ -40,7 +40,7 @@ shop() {
 }
 
 # await_trouble STATE waits until ledger has that state, and is all that needs a person.
-await_trouble() { await "degraded: 1 .*invoices +served.*ledger +$1" eval 'coordsvc workload show shop | tr "\n" " "'; }
+await_trouble() { await "degraded: 1 .*invoices +running.*ledger +$1" eval 'coordsvc workload show shop | tr "\n" " "'; }
 
 # keep FILE adds the page's last block of code to a file.
 keep() { cat block >>"$1"; }
