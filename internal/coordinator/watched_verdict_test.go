@@ -117,6 +117,21 @@ func TestFollowRollouts_ARecreateStartsAtItsFirstDrain(t *testing.T) {
 	}
 }
 
+func TestJudgeRollout_FailsIfTheSupervisorGivesUpAfterQuickCrashes(t *testing.T) {
+	withChoosers(t, func(c *choosers) {
+		c.finish("old")
+		for range 3 {
+			c.crash("w", "a", "b")
+			c.announce("w", model.IntentHealthFailure, 0)
+		}
+		c.live(29)
+		assert.Equal(t, model.VerdictProgressing, c.newest().Verdict)
+		c.live(2)
+		assert.Equal(t, "failing: the rollout of v2 is failing: v2 has crashed 3 times in 6 s, last on w", c.verdict())
+		assert.Equal(t, []model.EventType{model.EventSubscriptionOrphaned}, c.alarms())
+	})
+}
+
 func TestJudgeRollout_ACrashLoopWithDoublingDelaysPagesOnce(t *testing.T) {
 	for name, crash := range map[string]func(c *choosers, n int){
 		"on a shared queue":      func(c *choosers, _ int) { c.crash("new", "a") },
@@ -137,7 +152,7 @@ func TestJudgeRollout_ACrashLoopWithDoublingDelaysPagesOnce(t *testing.T) {
 				c.live(pause)
 				if n >= 2 {
 					require.Regexp(c.t, "^failing: the rollout of v2 is failing: .* crashed . times", c.verdict(), name)
-					require.Regexp(c.t, "^degraded: .*rollout of v2 is failing.*v2 was deployed .* ago",
+					require.Regexp(c.t, "^degraded: .*v2 has crashed .*v2 was deployed .* ago, and its rollout is failing",
 						c.health(), name)
 				}
 			}

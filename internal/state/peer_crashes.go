@@ -142,12 +142,15 @@ func (c *CrashStreak) String() string {
 	return fmt.Sprintf("crashed %d times in %s, last on %s", count, span, c.Last.ID)
 }
 
-// Sentence returns a full sentence about the streak, such as "the workers of orders crashed on task-7".
+// Sentence returns a full sentence about the streak, such as "v3 has crashed 5 times in 4 min, last on task-7".
 func (c *CrashStreak) Sentence() string {
-	if c.Subscription == AnyWork {
-		return "its workers " + c.String()
+	switch {
+	case c.Last.Version != "" && c.Inherited == 0:
+		return c.Last.Version + " has " + c.String()
+	case c.Subscription == AnyWork:
+		return "its workers have " + c.String()
 	}
-	return "the workers of " + c.Subscription + " " + c.String()
+	return "the workers of " + c.Subscription + " have " + c.String()
 }
 
 // versionKeys generates the index key that sorts a version's streaks by severity: crash loops first, then other open

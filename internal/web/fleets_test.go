@@ -190,8 +190,8 @@ func TestGroupPage_FollowsABadVersionUntilItIsRolledBack(t *testing.T) {
 			f.start("default", fmt.Sprint("bad", start), "2", "a-1", "a-2")
 			f.live(10 * time.Second)
 			if start == 2 {
-				f.shows(page, "1 → 2 has had a crash, and")
-				f.shows("/", "The rollout of default has had a crash, and its workers have yet to run for a minute.")
+				f.shows(page, "1 → 2 is not stable yet")
+				f.shows("/", "The rollout of default is not stable yet.")
 			}
 			delete(f.running, fmt.Sprint("bad", start))
 		}

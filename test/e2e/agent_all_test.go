@@ -29,7 +29,7 @@ func TestOneProgramGetsTheListOfAllNamesAndItsEndIsACrash(t *testing.T) {
 	shows := func(text string) func() bool {
 		return func() bool { return strings.Contains(s.prints("workload", "show", "default"), text) }
 	}
-	eventually(t, "it is served", shows("t-2 served"))
+	eventually(t, "it runs", shows("t-2 running"))
 	require.NoError(t, os.WriteFile(broken, nil, 0o600))
 	eventually(t, "it cannot start again, and so fails", shows("exit code 3"))
 	assert.Regexp(t, "crashed .*exit code 3", s.prints("workload", "history", "default", "t-2"))

@@ -57,7 +57,7 @@ func TestCommandsReadAListUnlessThatNameExists(t *testing.T) {
 	assert.Regexp(t, "mail paused .* stock paused", s.prints("workload", "pause", "g", "mail,stock", "--reason", "x"))
 	for _, format := range []string{"text", "json"} {
 		printed := operate(t, s.url, "workload", "get", "g", "-o", format).out
-		assert.Equal(t, "g would be declared", s.prints("workload", "apply", "--dry-run", savedAs(t, printed)))
+		assert.Equal(t, "nothing to change", s.prints("workload", "apply", "--dry-run", savedAs(t, printed)))
 	}
 }
 

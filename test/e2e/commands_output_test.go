@@ -26,11 +26,11 @@ func TestReadingCommandsPassDeadReplicasAndPrintTextOrJSON(t *testing.T) {
 
 	servers := "http://127.0.0.1:1, " + s.url + "/?group=orders"
 	for line, want := range map[string]string{
-		"status":                       `orders +2 +0 +0 +0 +2 `,
+		"status":                       `orders +2 +0 +0 +0 of 2 `,
 		"workers --group orders":       `(?s)w-9 +healthy.*w-10 +healthy +v1`,
 		"events --type peer.joined":    `peer.joined group=orders worker=w-9`,
 		"workload show orders":         `(?s)p-9 .*p-10 `,
-		"workload history orders p-10": `p-10 +waiting`,
+		"workload history orders p-10": `p-10 +without a worker`,
 		"healthcheck":                  `status`,
 	} {
 		text := operate(t, servers, strings.Fields(line)...)

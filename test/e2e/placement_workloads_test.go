@@ -142,7 +142,7 @@ func TestWorkloadCommandsDeclareShowAndPauseAndAWebhookHearsOfWhatIsUnserved(t *
 	eventually(t, "the webhook is called", func() bool { return len(r.deliveries("subscription.unserved")) > 0 })
 	timed.Within(t, "from the declaration to the webhook", time.Since(began), 2*time.Second)
 	run("pause", "orders", "p1", "--reason", "migration")
-	assert.Regexp(t, `^orders: 0 of 1 running, 1 without a worker, 1 paused down: 1 subscription is without a worker: .* `+
+	assert.Regexp(t, `^orders: 0 of 2 running, 1 without a worker, 1 paused down: 1 subscription is without a worker: .* `+
 		`SUBSCRIPTION STATE WORKER BEHIND SINCE NOTE p0 without a worker - - \S+ no healthy worker offers this work `+
 		`p1 paused - - \S+ migration$`, run("show", "orders"))
 	assert.Contains(t, run("resume", "orders", "p1"), "p1 without a worker")

@@ -38,15 +38,17 @@ func (t *Problem) describeCrashLoops(s *state.State, now time.Time, group string
 	switch {
 	case r != nil && r.Version == version && (r.End == "" || r.RolledBack):
 		j := peers.JudgeRollout(s, r, now)
-		t.Cause = j.String() + "; " + describeDeployAge(r, now)
-		if j.Outlook != model.OutlookFailing { // the team has already rolled it back, or deployed it again
+		t.Cause = j.String()
+		if j.Outlook == model.OutlookFailing {
+			t.Cause = j.Detail + "; " + describeDeployAge(r, now) + ", and its rollout " + j.Phrase
+		} else { // the team has already rolled it back, or deployed it again
 			t.Advice = ""
 		}
 		t.Rollout = r.Number
 	case r != nil && r.Version == version:
 		t.Cause += "; " + describeDeployAge(r, now)
 		t.Rollout = r.Number
-	case version != "":
+	case version != "" && loop.Inherited > 0:
 		t.Cause += ", with version " + version
 	}
 	if loops.Len > 0 && loops.Len < t.Count {

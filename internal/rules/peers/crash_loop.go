@@ -21,7 +21,8 @@ import (
 //	streak, loop  (one more)    another does, which started after the last one had ended
 //	streak, loop  (one less)    the last crashed process comes back
 //	streak, loop  (one less)    it had vanished after its first minute, and only another version follows it
-//	streak        loop          three crashes span alert_after; that raises subscription.orphaned
+//	streak        loop          three crashes span alert_after, or no worker follows for as long; that raises
+//	                            subscription.orphaned
 //	streak, loop  dormant       other versions do the work, and this one is gone: see crash_loop_end.go
 //	dormant       streak, loop  the same version crashes again
 //	any           (no record)   a worker of that version has lasted for EndsAfter, or the work is paused or has no row
@@ -188,8 +189,7 @@ func (r Rules) storeStreak(d *state.Draft, streak *state.CrashStreak) {
 	old := d.Crashes.Get(name)
 	if streak.Count+streak.DormantCount <= 0 || !isStillNeeded(d, streak) || r.reviewStreak(d, streak) {
 		streak = nil
-	} else if !streak.IsLoop() && streak.Count >= state.LoopCrashes &&
-		streak.Last.EndedAt.Sub(streak.Since) >= d.Workloads.Of(group).AlertAfter {
+	} else if !streak.IsLoop() && streak.Count >= state.LoopCrashes && outlastsAlertAfter(d, streak) {
 		streak.AlarmID = streak.Last.ID
 	}
 	if old == streak || old != nil && streak != nil && *old == *streak {
@@ -206,6 +206,17 @@ func (r Rules) storeStreak(d *state.Draft, streak *state.CrashStreak) {
 			d.EnqueueAlarms(former.Name())
 		}
 	}
+}
+
+// outlastsAlertAfter reports whether a streak's crashes span alert_after, or have left the work without a worker for
+// that long. The latter happens under systemd, which gives up after five quick restarts.
+func outlastsAlertAfter(d *state.Draft, streak *state.CrashStreak) bool {
+	alertAfter := d.Workloads.Of(streak.Group).AlertAfter
+	if streak.Last.EndedAt.Sub(streak.Since) >= alertAfter {
+		return true
+	}
+	return streak.Subscription != state.AnyWork && d.Peers.Serving(streak.Group, streak.Subscription).Len == 0 &&
+		reachedOrSchedule(d, streak, model.Later(streak.Last.EndedAt.Add(alertAfter), d.QuietUntil))
 }
 
 // findCrashLoops adds the crash loops that are reported under the alarm's instance id. The peer with that id may no

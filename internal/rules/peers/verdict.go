@@ -127,7 +127,7 @@ func (j *rolloutJudge) verdict() model.Judgement {
 	case j.streak != nil && j.s.Jobs.Of(j.Group, j.streak.Subscription) != nil:
 		is(model.OutlookCrashing, "has had a failed run, and no later run has succeeded", j.streak.Sentence())
 	case j.streak != nil:
-		is(model.OutlookCrashing, "has had a crash, and its workers have yet to run for a minute", j.streak.Sentence())
+		is(model.OutlookCrashing, "is not stable yet", j.streak.Sentence())
 	case j.now.Sub(j.crashedAt) < state.SteadyAfter:
 		is(model.OutlookCrashing, "has had a crash within the last minute", j.describeProgress())
 	case j.Number == 0:

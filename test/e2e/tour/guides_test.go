@@ -110,7 +110,7 @@ func TestTheGuideToTakeOversWorksAsPasted(t *testing.T) {
 	assert.Greater(t, quoted, 8)
 	inOrder(t, out, []string{
 		`"status":"draining"`,
-		`"reason":"it serves the fewest subscriptions of all: 1"`, `"target_instance_id":"worker-3"`,
+		`"reason":"it runs the fewest subscriptions of all: 1"`, `"target_instance_id":"worker-3"`,
 		`"strategy":"least_loaded"`,
 		`"applied_at":"20`,
 		`"source_instance_id":"coordsvc-plan"`,

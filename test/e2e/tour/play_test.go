@@ -88,7 +88,7 @@ func (term *terminal) follow(piece string) string {
 	return piece
 }
 
-var onlyReads = regexp.MustCompile(`^coordsvc (status|healthcheck|peers|workload (show|history|explain))\b`)
+var onlyReads = regexp.MustCompile(`^coordsvc (status|healthcheck|workers|workload (show|history|explain))\b`)
 
 // show returns a command's output. It repeats one that only reads, because a state such as failing has several phases.
 func (term *terminal) show(command, shown string) string {
@@ -117,7 +117,7 @@ var varying = regexp.MustCompile(strings.Join([]string{
 	`\d{12,}|\b(wh|sil|orp)_\w+`, // tokens and ids
 	`(?m:\S+-\d+ +[1-9]\d*$)`,    // a step's count, and the process that saved it
 	`\b(worker|replica)-\d\b|\breplacement-\w{8}\b`,
-	`\b\d+ records\b`,
+	`\b\d+ (records|s)\b`,
 }, "|"))
 
 // steady also leaves out the widths of columns, and the number of tries.

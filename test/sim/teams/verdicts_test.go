@@ -65,7 +65,9 @@ func (d *day) compareSurfaces(reader *query.Reader, record *query.RolloutRecord)
 	for _, trouble := range board.Health.Problems {
 		says = append(says, trouble.Cause)
 	}
-	if mustSayIt && !strings.Contains(strings.Join(says, "\n"), sentence) {
+	said := strings.Join(says, "\n")
+	leadsWithTheCrashes := strings.Contains(said, record.Detail) && strings.Contains(said, "its rollout "+record.Phrase)
+	if mustSayIt && !strings.Contains(said, sentence) && !leadsWithTheCrashes {
 		disagrees("the health", board.Health.Reason)
 	}
 }
