@@ -109,4 +109,3 @@ func (s *schema) keys() []string {
 	}
 	return keys
 }
-

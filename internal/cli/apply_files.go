@@ -205,7 +205,8 @@ func appendUnless[T any](err error, list []T, item T) []T {
 
 // explainYAML rewords an error of the YAML decoder for the author of the file.
 func explainYAML(file string, err error) error {
-	text := strings.NewReplacer("into []cli.subscriptionItem", "into a list: [a, b]", "into []string", "into a list: [a, b]",
+	text := strings.NewReplacer(
+		"into []cli.subscriptionItem", "into a list: [a, b]", "into []string", "into a list: [a, b]",
 		"cannot unmarshal !!seq into cli.workloadDocument", "this is a list; separate the objects with a line ---",
 		"cli.workloadDocument", "a workload", "map[string]string", "names with values",
 		"yaml: unmarshal errors:\n  ", "", "yaml: ", "").Replace(err.Error())

@@ -77,7 +77,9 @@ func TestSetupReader_ReportsTheMistakesOfAllFiles(t *testing.T) {
 
 func TestWorkloadFile_HasOnlyTheSettingsThatApplyOrAreSet(t *testing.T) {
 	t.Parallel()
-	watched, err := workloadFile(&rest.Workload{Watched: new(true), KeepRemovedSeconds: new(60.0), WhenCutOff: rest.CutOffContinue})
+	watched, err := workloadFile(&rest.Workload{
+		Watched: new(true), KeepRemovedSeconds: new(60.0), WhenCutOff: rest.CutOffContinue,
+	})
 	require.NoError(t, err)
 	assert.Contains(t, watched, "shared_subscriptions: ")
 	assert.Contains(t, watched, "keep_removed: 1m")

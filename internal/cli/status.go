@@ -142,7 +142,8 @@ func printGroups(ctx context.Context, client *clientFlags, names []string) (*res
 
 func groupTable(all []rest.GroupSummary) table {
 	groups := table{{
-		"GROUP", "HEALTHY", "DRAINING", "STALE", "RUNNING", "CAN LOSE", state.heading("HEALTH"), remark.heading("REASON"),
+		"GROUP", "HEALTHY", "DRAINING", "STALE", "RUNNING", "CAN LOSE",
+		state.heading("HEALTH"), remark.heading("REASON"),
 	}}
 	for i := range all {
 		g := &all[i]

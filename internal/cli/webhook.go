@@ -23,7 +23,8 @@ func webhookCommand(s *streams) *cobra.Command {
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
 	cmd.AddCommand(webhookAddCommand(s), webhookListCommand(s), webhookSetCommand(s), webhookTestCommand(s),
-		webhookListenCommand(s), deleteCommand(s, "remove NAME|ID", "Remove a webhook and its deliveries", webhooksPath))
+		webhookListenCommand(s),
+		deleteCommand(s, "remove NAME|ID", "Remove a webhook and its deliveries", webhooksPath))
 	return cmd
 }
 
@@ -136,7 +137,8 @@ func webhookListCommand(s *streams) *cobra.Command {
 
 func webhookTable(all ...decoded[rest.Webhook]) table {
 	rows := table{{
-		whole.heading("ID"), whole.heading("NAME"), verbatim.heading("URL"), "FORMAT", "TYPES", "GROUPS", "PENDING", "DEAD",
+		whole.heading("ID"), whole.heading("NAME"), verbatim.heading("URL"),
+		"FORMAT", "TYPES", "GROUPS", "PENDING", "DEAD",
 		remark.heading("NOTE"),
 	}}
 	for i := range all {

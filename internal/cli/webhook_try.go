@@ -18,7 +18,8 @@ func webhookTestCommand(s *streams) *cobra.Command {
 	const limit = 11 * time.Minute
 	client := &clientFlags{streams: s}
 	cmd := &cobra.Command{
-		Use: "test NAME|ID", Short: "Send a test to a webhook, and show the receiver's response", Args: cobra.ExactArgs(1),
+		Use: "test NAME|ID", Short: "Send a test to a webhook, and show the receiver's response",
+		Args: cobra.ExactArgs(1),
 		Long: `Send a test event to a webhook, and exit with 1 if that fails. After a success, the receiver also
 gets the events that it has missed.`,
 		RunE: func(cmd *cobra.Command, args []string) error {

@@ -85,7 +85,7 @@ func workloadShowCommand(s *streams) *cobra.Command {
 func heading(w *rest.Workload) string {
 	h := wire.Value(w.Health)
 	t := wire.Value(h.Tally)
-	counts := fmt.Sprintf("%d of %d %s", runningCount(&h), h.Total, model.WordRunning)
+	counts := []string{fmt.Sprintf("%d of %d %s", runningCount(&h), h.Total, model.WordRunning)}
 	for _, part := range []struct {
 		count int
 		word  string
@@ -98,10 +98,10 @@ func heading(w *rest.Workload) string {
 		{t.Paused, string(health.Paused)},
 	} {
 		if part.count > 0 {
-			counts += fmt.Sprintf(", %d %s", part.count, part.word)
+			counts = append(counts, fmt.Sprintf("%d %s", part.count, part.word))
 		}
 	}
-	return fmt.Sprintf("%s: %s\n%s: %s\n", w.Group, counts, h.State, printable(h.Reason))
+	return fmt.Sprintf("%s: %s\n%s: %s\n", w.Group, strings.Join(counts, ", "), h.State, printable(h.Reason))
 }
 
 // shortage returns a line that says that the group's workers are at capacity, or "".

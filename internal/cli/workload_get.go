@@ -45,8 +45,8 @@ func workloadFile(w *rest.Workload) (string, error) {
 	defaults := settingsOf(nil)
 	for i, setting := range settingsOf(w) {
 		isPlaced := !isTrue(w.Watched) && w.Capacity != nil && w.Capacity.Workers > 0
-		applies := !(setting.OnlyPlaced && isTrue(w.Watched) || setting.OnlyWatched && isPlaced)
-		if applies || setting.value != defaults[i].value {
+		isForOtherWork := setting.OnlyPlaced && isTrue(w.Watched) || setting.OnlyWatched && isPlaced
+		if !isForOtherWork || setting.value != defaults[i].value {
 			text.WriteString(setting.Key + ": " + setting.value + "\n")
 		}
 	}

@@ -80,8 +80,8 @@ func TestApply_RejectsAnOutdatedPlan(t *testing.T) {
 	for what, change := range map[string]func(w *world){
 		"could be applied until": func(w *world) { w.at(start.Add(planTTL)) },
 		`subscription "s"`:       func(w *world) { _, _ = w.claims("new", "s") },
-		`worker "new"`:             func(w *world) { w.leaves(0, "new", time.Hour) },
-		"workers joined or left":   func(w *world) { w.beats(0, "newer", 0) },
+		`worker "new"`:           func(w *world) { w.leaves(0, "new", time.Hour) },
+		"workers joined or left": func(w *world) { w.beats(0, "newer", 0) },
 	} {
 		w := newWorld(t, start, time.Hour)
 		w.beats(0, "old", 1, "s")

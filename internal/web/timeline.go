@@ -161,7 +161,8 @@ func (p *screen) runs(key model.SubscriptionKey) node {
 	return when(len(runs) > 0, tableExcerpt(p, "runs", "Runs", runColumns(), listOf(runs, len(runs)),
 		func(run *query.Run) views.Row {
 			ended := all(
-				coloured(pick(run.End.Bad(), toneAttention, ""), cmp.Or(string(run.WorkerEnding()), enumWords(run.End))),
+				coloured(pick(run.End.Bad(), toneAttention, ""),
+					cmp.Or(string(run.WorkerEnding()), enumWords(run.End))),
 				subline(name(run.Detail)),
 			)
 			id := elementID("run", decimal(run.Token), run.ID, run.Incarnation, run.GrantedAt.String())

@@ -83,7 +83,9 @@ func (e *Webhooks) replaced(old, wanted *state.Webhook, setsSecret bool, now tim
 	w.Description = wanted.Description
 	w.RoutingKey = wanted.RoutingKey
 	w.Source = cmp.Or(wanted.Source, old.Source)
-	patchSending(&w, &Patch{Template: &wanted.Template, RemindEvery: &wanted.RemindEvery, Concurrency: &wanted.Concurrency})
+	patchSending(&w, &Patch{
+		Template: &wanted.Template, RemindEvery: &wanted.RemindEvery, Concurrency: &wanted.Concurrency,
+	})
 	if w.URL != wanted.URL {
 		setURL(&w, wanted.URL)
 	}

@@ -190,7 +190,8 @@ func (want *trouble) disagreements(s *service, chat string) (wrong []string) {
 		says("the subscriptions", api("/v1/workloads/default/subscriptions"), "state:"+want.state, want.cause)
 		says("its page", page("/subscriptions/s", "part-subscription"), badgeOf[want.state],
 			want.cause)
-		says("workload show", prints("workload", "show", "default"), " s "+strings.ToLower(badgeOf[want.state]), want.cause)
+		says("workload show", prints("workload", "show", "default"),
+			" s "+strings.ToLower(badgeOf[want.state]), want.cause)
 	}
 	if want.alarm && want.state != "" {
 		says("the front page", page("/", "part-verdict"), badgeOf[want.state], want.cause)
