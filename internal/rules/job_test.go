@@ -42,6 +42,18 @@ func (l *timeline) retiresJob() {
 	}))
 }
 
+func TestEditMembers_RefusesToRetireADeclaredJob(t *testing.T) {
+	t.Parallel()
+	w := newTimeline(t)
+	w.runs("a", model.IntentGraceful)
+	w.declare(nil, "s")
+	assert.ErrorContains(t, w.entry(func(d *state.Draft) error {
+		edit := model.MemberEdit{Remove: []string{"s"}}
+		_, err := w.rules.Placement().EditMembers(d, model.DefaultGroup, edit, &model.MemberCounts{})
+		return err
+	}), "remove it there first")
+}
+
 func TestUpdateJobs(t *testing.T) {
 	t.Parallel()
 	const good, bad = model.IntentGraceful, model.IntentHealthFailure

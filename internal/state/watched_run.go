@@ -55,6 +55,8 @@ type RunSet struct {
 	HeardAt time.Time `json:"heard_at,omitzero"`
 	// Replaced is true if another process has taken the instance id.
 	Replaced bool `json:"replaced,omitempty"`
+	// OfReplacement is true if the process stood in for a lost worker.
+	OfReplacement bool `json:"of_replacement,omitempty"`
 	// Announced is true if the process has reported its own crash, with the intent health_failure.
 	Announced bool `json:"announced,omitempty"`
 	// Tokens has the fencing tokens of the claimed subscriptions, keyed by their position in Subscriptions.
@@ -126,7 +128,8 @@ func (p *Peer) OpenRuns() RunSet {
 		starts = RunStarts{First: started.UTC()}
 	}
 	return RunSet{
-		Process: model.Process{ID: p.ID, Incarnation: p.Incarnation}, Group: p.Group, Version: p.Version(),
+		OfReplacement: p.IsReplacement(),
+		Process:       model.Process{ID: p.ID, Incarnation: p.Incarnation}, Group: p.Group, Version: p.Version(),
 		Subscriptions: subs, Starts: starts,
 	}
 }

@@ -208,14 +208,14 @@ func (r Rules) storeStreak(d *state.Draft, streak *state.CrashStreak) {
 	}
 }
 
-// outlastsAlertAfter reports whether a streak's crashes span alert_after, or have left the work without a worker for
+// outlastsAlertAfter reports whether a streak's crashes span alert_after, or whether no worker has followed them for
 // that long. The latter happens under systemd, which gives up after five quick restarts.
 func outlastsAlertAfter(d *state.Draft, streak *state.CrashStreak) bool {
 	alertAfter := d.Workloads.Of(streak.Group).AlertAfter
 	if streak.Last.EndedAt.Sub(streak.Since) >= alertAfter {
 		return true
 	}
-	return streak.Subscription != state.AnyWork && d.Peers.Serving(streak.Group, streak.Subscription).Len == 0 &&
+	return streak.Subscription != state.AnyWork && len(workersOf(d, streak)) == 0 &&
 		reachedOrSchedule(d, streak, model.Later(streak.Last.EndedAt.Add(alertAfter), d.QuietUntil))
 }
 

@@ -75,6 +75,8 @@ func (r Rules) reviewStreak(d *state.Draft, streak *state.CrashStreak) (over boo
 		streak.Count = 0
 		streak.AlarmID = ""
 	}
+	// A replacement does the work, but says nothing about the crashed version.
+	streak.Covered = streak.Covered || len(workers) == 0 && d.Peers.Serving(streak.Group, streak.Subscription).Len > 0
 	return !streak.IsOpen() && reachedOrSchedule(d, streak, streak.DormantSince.Add(longestPause))
 }
 

@@ -103,6 +103,9 @@ func findHandovers(s *state.State, group string, unstored []state.RunSet, since,
 func (r *recentRuns) collect(set *state.RunSet, i int) {
 	run := set.Run(i)
 	r.runs = append(r.runs, run)
+	if set.OfReplacement { // its successor reports the work first, and starts only when the replacement has stopped
+		return
+	}
 	r.spans = append(r.spans, span{run.ReadyAt, model.Earlier(run.EndedAt, cmp.Or(set.HeardAt, run.EndedAt))})
 }
 

@@ -14,6 +14,11 @@ func (r Rules) EditMembers(
 	if err := r.roomToDeclare(d, group, memberGrowth(d, group, e)); err != nil {
 		return e, err
 	}
+	for _, sub := range e.Remove {
+		if d.Jobs.Of(group, sub) != nil && d.Workloads.Declares(group, sub) {
+			return e, model.Invalid("/remove", "has the job "+sub+", which the workload declares; remove it there first")
+		}
+	}
 	// Fill the whole entry, because each entry makes the workers report their complete lists again.
 	for e.Len() > 0 && !d.Full() {
 		if len(e.Remove) > 0 {
