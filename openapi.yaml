@@ -6299,6 +6299,7 @@ components:
           x-go-type-skip-optional-pointer: true
           anyOf: [{$ref: '#/components/schemas/OrphanResolution'}, {type: object, nullable: true, enum: [null]}]
         dismiss_reason: {type: string, nullable: true, description: 'The reason that the operator gave.'}
+        dismissed_by: {type: string, description: 'The name of the operator who dismissed it, if the service has tokens.'}
         opened_at: {type: string, format: date-time, description: 'When its worker left.'}
         resolved_at: {type: string, format: date-time, nullable: true, description: 'When it was resolved.'}
         deadline: {type: string, format: date-time, nullable: true, description: 'The end of the drain window.'}

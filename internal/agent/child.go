@@ -47,7 +47,7 @@ func (e exitStatus) asFailure() error {
 // failedError is the error for a child that did not exit cleanly.
 type failedError struct{ exitStatus }
 
-func (f failedError) Error() string { return "the child: " + f.String() }
+func (f failedError) Error() string { return "the program failed: " + f.String() }
 
 // Metadata describes the child's end for the shutdown notification.
 func (e exitStatus) Metadata() map[string]any {

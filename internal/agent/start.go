@@ -70,7 +70,7 @@ func (a *agent) beginWithChild(life context.Context, w client.Options) (err erro
 	}
 	if a.worker, err = client.Start(life, w); err != nil {
 		a.child.signal(syscall.SIGKILL)
-		return errors.Join(err, fmt.Errorf("the child: %s", <-a.child.exited))
+		return errors.Join(err, fmt.Errorf("the program ended: %s", <-a.child.exited))
 	}
 	return nil
 }

@@ -81,6 +81,7 @@ func orphan(o query.Orphan) apigen.Orphan {
 		State:         apigen.OrphanState(o.State),
 		Resolution:    orNull(apigen.OrphanResolution(o.Resolution)),
 		DismissReason: orNull(o.DismissReason),
+		DismissedBy:   orNull(o.DismissedBy),
 		OpenedAt:      responseTime(o.OpenedAt),
 		ResolvedAt:    timeOrNull(o.ResolvedAt),
 		Deadline:      timeOrNull(o.Deadline),

@@ -12,8 +12,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/coordsvc/coordsvc/client/rest"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/model/ranges"
 	"github.com/coordsvc/coordsvc/internal/model/spelling"
+	"github.com/coordsvc/coordsvc/internal/model/wire"
 )
 
 const orphansPath = "/v1/orphans"
@@ -95,6 +97,15 @@ func fetchOrphans(ctx context.Context, client *clientFlags, groups []string, wit
 	return getAllOf[rest.Orphan](ctx, client, orphansPath, query, groups)
 }
 
+// printFormerOwners prints the orphans of a subscription that no longer exists. Without any, it returns notFound.
+func printFormerOwners(ctx context.Context, client *clientFlags, group, name string, notFound error) error {
+	all, err := getAllOf[rest.Orphan](ctx, client, orphansPath, url.Values{"subscription": {name}}, []string{group})
+	if err != nil || len(all) == 0 {
+		return notFound
+	}
+	return printOrphans(client, all)
+}
+
 // chooseOrphans returns the orphans with the given subscription names or ids. It fails unless it finds all of them.
 func chooseOrphans(open []orphan, typed []string) (chosen []orphan, _ error) {
 	byName := map[string][]orphan{}
@@ -158,8 +169,8 @@ func withoutWorkerFirst(all []orphan) []orphan {
 
 func orphanNote(o *rest.Orphan) string {
 	switch {
-	case o.DismissReason != nil:
-		return "dismissed: " + *o.DismissReason
+	case wire.Value(o.Resolution) == rest.OrphanResolution(model.ResolvedDismissed):
+		return model.DescribeDismissal(wire.Value(o.DismissedBy), wire.Value(o.DismissReason))
 	case o.Resolution != nil:
 		return strings.ReplaceAll(string(*o.Resolution), "_", " ")
 	case o.Claim != nil:

@@ -193,12 +193,14 @@ func workloadHistoryCommand(s *streams) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "history GROUP SUBSCRIPTION", Short: "List who ran a subscription, and how each run ended",
 		Long: `List a subscription's last 20 runs, oldest first. GAP is how long the subscription was down before
-each run.`,
+each run. For a dismissed subscription, list its orphans, with who dismissed it and why.`,
 		Args: cobra.ExactArgs(2),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			path := groupPath(args[0]) + "/subscriptions/" + url.PathEscape(args[1])
 			p, err := get[decoded[rest.Placement]](cmd.Context(), client, path)
-			if err != nil {
+			if isProblem(err, "not-found") {
+				return printFormerOwners(cmd.Context(), client, args[0], args[1], err)
+			} else if err != nil {
 				return err
 			}
 			client.printf("%s\n%s", placementTable(p), runTable(*cmp.Or(p.value.Runs, new([]rest.Run))))

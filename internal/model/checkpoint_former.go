@@ -38,6 +38,8 @@ type FormerFilter struct {
 	// Earlier selects the values that a later change has superseded. A listing then returns only those, and an undo
 	// restores each subscription's oldest value.
 	Earlier bool
+	// LostAt selects one value of a subscription.
+	LostAt time.Time
 }
 
 // Matcher validates the filter, and returns a function that matches subscription names against its pattern.

@@ -41,3 +41,15 @@ func (e Ending) Verb() string {
 	}
 	return string(e)
 }
+
+// DescribeDismissal says who has dismissed an orphan, and why, as far as that is known.
+func DescribeDismissal(by, reason string) string {
+	text := "dismissed"
+	if by != "" {
+		text += " by " + by
+	}
+	if reason != "" {
+		text += ": " + reason
+	}
+	return text
+}

@@ -1,6 +1,7 @@
 package query
 
 import (
+	"encoding/json"
 	"slices"
 	"strings"
 	"time"
@@ -18,7 +19,7 @@ type AuditQuery struct {
 	Action string
 	// Name selects the records that changed an object with this name.
 	Name string
-	// Q matches a part of the token's name, the address, the action or an object's name, ignoring case.
+	// Q matches a part of anything that a record says, ignoring case.
 	Q string
 	// Since is inclusive, and Until exclusive.
 	Since, Until time.Time
@@ -35,7 +36,7 @@ func (rd *Reader) Audit(q AuditQuery) (model.List[state.AuditRecord], error) {
 
 func (q *AuditQuery) matches(r *state.AuditRecord) bool {
 	named := func(c model.Change) bool { return c.Name == q.Name }
-	found := func(c model.Change) bool { return containsFold(c.Name, q.Q) }
+	found := func(c model.Change) bool { return changeMentions(&c, q.Q) }
 	switch {
 	case q.Group != "" && r.Group != q.Group,
 		!q.Team.Has(r.Group) || !q.Team.HasAll(r.WebhookGroups),
@@ -47,6 +48,17 @@ func (q *AuditQuery) matches(r *state.AuditRecord) bool {
 		!q.Until.IsZero() && !r.At.Before(q.Until):
 		return false
 	}
-	return q.Q == "" || containsFold(strings.Join([]string{r.By, r.Address, r.Action}, "\n"), q.Q) ||
+	return q.Q == "" || containsFold(strings.Join([]string{r.By, r.Address, r.Action, r.Group, string(r.Via)}, "\n"), q.Q) ||
 		slices.ContainsFunc(r.Changes, found)
+}
+
+// changeMentions searches a change's object, and the names and values of its fields.
+func changeMentions(c *model.Change, text string) bool {
+	if containsFold(c.Kind+" "+c.Name, text) {
+		return true
+	}
+	inJSON, _ := json.Marshal(text) // a string cannot fail
+	escaped := string(inJSON[1 : len(inJSON)-1])
+	fields := string(c.Before) + "\n" + string(c.After)
+	return containsFold(fields, escaped) || containsFold(fields, strings.ReplaceAll(escaped, " ", "_"))
 }

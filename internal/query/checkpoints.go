@@ -78,7 +78,7 @@ func formerMatcher(
 	last := v.Rollouts.LastForward(group)
 	return func(r *state.FormerCheckpoint) bool {
 		return !isFromEarlierRollout(r, last) && hasName(r.Subscription) && (f.Cause == "" || r.Cause == f.Cause) &&
-			(f.Within == 0 || now.Sub(r.LostAt) <= f.Within)
+			(f.Within == 0 || now.Sub(r.LostAt) <= f.Within) && (f.LostAt.IsZero() || f.LostAt.Equal(r.LostAt))
 	}, err
 }
 

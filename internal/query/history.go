@@ -1,7 +1,6 @@
 package query
 
 import (
-	"cmp"
 	"context"
 	"slices"
 	"sync"
@@ -30,8 +29,6 @@ type history struct {
 	segments map[string][]state.Sample
 	// stale has each group's number of stale workers at the last sample. An increase is counted as crashes.
 	stale map[string]int
-	// worst names a few groups that have an open alarm, the worst first.
-	worst []string
 }
 
 // minuteRange is a series of equal minutes, stored once so that a stable group needs little memory.
@@ -62,7 +59,6 @@ func (rd *Reader) sampleGroups() {
 	samples := map[string]Minute{}
 	segments := map[string]state.Segments{}
 	stale := map[string]int{}
-	var worst []string
 	for group := range groupNames(v) {
 		m := Minute{Level: health.OfGroup(v, now, group).Level}
 		for _, lag := range rd.monitor.Lags.Furthest(group, 1) {
@@ -71,12 +67,8 @@ func (rd *Reader) sampleGroups() {
 		samples[group] = m
 		segments[group] = v.Segments(group, nil)
 		stale[group] = v.Peers.CountWithStatus(group, model.StatusStale)
-		if m.Level.NeedsPerson() {
-			worst = append(worst, group)
-		}
 	}
-	slices.SortStableFunc(worst, func(a, b string) int { return cmp.Compare(samples[b].Level, samples[a].Level) })
-	rd.history.add(minuteOf(now), samples, worst[:min(len(worst), troubledGroups)])
+	rd.history.add(minuteOf(now), samples)
 	rd.history.addSegments(now, segments, stale)
 }
 
@@ -108,10 +100,9 @@ func (h *history) samplesOf(group string) []state.Sample {
 
 // add adds one sample for each group. A group without a sample keeps its history for an hour, because it may get
 // workers again.
-func (h *history) add(now int64, samples map[string]Minute, worst []string) {
+func (h *history) add(now int64, samples map[string]Minute) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.worst = worst
 	if h.byGroup == nil {
 		h.byGroup = map[string][]minuteRange{}
 	}
@@ -141,12 +132,6 @@ func withSample(past []minuteRange, now int64, m Minute) []minuteRange {
 		past = past[:n-1]
 	}
 	return append(past, minuteRange{m, now, now})
-}
-
-func (h *history) worstGroups() []string {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	return h.worst
 }
 
 // LastHour returns a group's health and lag by the minute, for as long as this replica has led.

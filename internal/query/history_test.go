@@ -14,7 +14,7 @@ func TestLastHour_HasTheWorstOfEachMinuteAndForgetsOlderOnes(t *testing.T) {
 	var minute int64
 	rd := New(Options{Now: func() time.Time { return time.Unix(60*minute, 0) }})
 	sample := func(level health.Level, behind float32) {
-		rd.history.add(minute, map[string]Minute{"g": {level, behind}}, nil)
+		rd.history.add(minute, map[string]Minute{"g": {level, behind}})
 	}
 	for ; minute < 100; minute++ {
 		sample(health.Fine, 0)
@@ -29,6 +29,6 @@ func TestLastHour_HasTheWorstOfEachMinuteAndForgetsOlderOnes(t *testing.T) {
 	assert.LessOrEqual(t, len(rd.history.byGroup["g"]), 3, "equal minutes are kept once")
 
 	minute += 60
-	rd.history.add(minute, nil, nil)
+	rd.history.add(minute, nil)
 	assert.Empty(t, rd.history.byGroup)
 }

@@ -47,6 +47,7 @@ type Source interface {
 	Summary() Summary
 	SummaryOf(team model.Team) Summary
 	Groups(q GroupQuery) (model.List[GroupSummary], error)
+	RankedGroups(q GroupQuery) (model.List[GroupSummary], error)
 	StreamFilter(q EventQuery) EventQuery
 	Events(q EventQuery) (model.List[JournalEntry], error)
 	Audit(q AuditQuery) (model.List[state.AuditRecord], error)
@@ -114,6 +115,11 @@ func (t teamSource) Summary() Summary              { return t.all.SummaryOf(t.gr
 func (t teamSource) Groups(q GroupQuery) (model.List[GroupSummary], error) {
 	q.Group, q.Team = t.restrictList(q.Group)
 	return t.all.Groups(q)
+}
+
+func (t teamSource) RankedGroups(q GroupQuery) (model.List[GroupSummary], error) {
+	q.Group, q.Team = t.restrictList(q.Group)
+	return t.all.RankedGroups(q)
 }
 
 func (t teamSource) StreamFilter(q EventQuery) EventQuery {

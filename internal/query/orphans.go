@@ -43,8 +43,8 @@ type Orphan struct {
 	EndUncertain, Overdue bool
 	// Status is the status of the orphan's subscription. It is zero once the orphan is resolved.
 	Status health.Status
-	// DismissReason is the text that the operator gave when dismissing the orphan.
-	DismissReason string
+	// DismissReason is the text that the operator gave when dismissing the orphan, and DismissedBy their name.
+	DismissReason, DismissedBy string
 }
 
 // OrphanQuery filters and pages orphans, newest episode first.
@@ -107,6 +107,7 @@ func (rd *Reader) DescribeOrphan(v *state.State, o state.OrphanRef) Orphan {
 		ID: o.ID, Group: o.Group, Subscription: o.Subscription, InstanceID: o.InstanceID, Episode: a.Number,
 		Cause: a.CauseOf(o.Orphan), Intent: a.Intent, State: o.State, Resolution: o.Resolution, OpenedAt: o.OpenedAt,
 		ResolvedAt: o.ResolvedAt, Deadline: a.Deadline, LastSeen: a.LastSeen, DismissReason: o.Reason,
+		DismissedBy: o.By,
 	}
 	view.CoveredBy, _ = firstIDs(v.Peers.Serving(o.Group, o.Subscription))
 	if p := o.Peer; p != nil { // the peer may still send heartbeats

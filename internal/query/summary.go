@@ -75,6 +75,9 @@ type Summary struct {
 
 	Now    time.Time
 	Groups []GroupSummary
+	// GroupNames are sorted. BoundedSummary has at most MaxGroups of them, and only it has anything Unlisted.
+	GroupNames []string
+	Unlisted   Unlisted
 	// TotalGroups also counts those that Groups leaves out.
 	TotalGroups, TotalPeers int
 	Leader                  Leader
@@ -103,6 +106,12 @@ type GroupQuery struct {
 	Group string
 	Team  model.Team
 	Page  model.Page
+	// OnlyAlarmed is for RankedGroups.
+	OnlyAlarmed bool
+}
+
+func (q *GroupQuery) selects(group string) bool {
+	return (q.Group == "" || group == q.Group) && q.Team.Has(group)
 }
 
 // Groups returns one page of summaries, sorted by name.
@@ -113,27 +122,9 @@ func (rd *Reader) Groups(q GroupQuery) (model.List[GroupSummary], error) {
 		show: func(group string) GroupSummary { return rd.groupSummary(v, group) },
 	}
 	if q.Group != "" || q.Team.Restricted() {
-		list.matches = func(group string) bool { return (q.Group == "" || group == q.Group) && q.Team.Has(group) }
+		list.matches = q.selects
 	}
 	return list.page(q.Page)
-}
-
-// troubledGroups limits how many groups BoundedSummary adds beyond MaxGroups in each category: with an alarm, in mass
-// staleness, and in a rollout.
-const troubledGroups = 20
-
-// BoundedSummary is like Summary, but lists a bounded number of groups: the first MaxGroups, the given one, and some
-// with problems.
-func (rd *Reader) BoundedSummary(group string) Summary {
-	v := rd.view()
-	groups := slices.Concat(take(groupNames(v), MaxGroups+1), []string{group},
-		rd.history.worstGroups(), take(v.StaleGroups.InMassStaleness(), troubledGroups))
-	for _, r := range take(v.CurrentRollouts(), troubledGroups) {
-		groups = append(groups, r.Group)
-	}
-	groups = slices.DeleteFunc(groups, func(g string) bool { return !v.HasGroup(g) })
-	slices.Sort(groups)
-	return rd.summary(v, model.Team{}, slices.Compact(groups))
 }
 
 // SummaryOf returns a Summary for a team. If the team is restricted to some groups, it omits the replicas and the
@@ -175,7 +166,7 @@ func (rd *Reader) summary(v *state.State, team model.Team, groups []string) Summ
 	sum := Summary{
 		Now: now, GraceUntil: rd.monitor.GraceUntil(now), CrashDetectionSuspended: rd.monitor.IsBusDown(),
 		Leader: rd.replica.Leader(), Parts: rd.replica.Health(), Replicas: rd.replica.Replicas(), GroupSummary: all,
-		TotalGroups: v.Groups().Len, TotalPeers: v.Peers.Len(),
+		GroupNames: groups, TotalGroups: v.Groups().Len, TotalPeers: v.Peers.Len(),
 		ServiceAlarms: health.OfService(v, now, team), ReachesNobody: !team.Restricted() && notify.AlarmsReachNobody(v),
 	}
 	for _, group := range groups {
@@ -210,9 +201,9 @@ func (rd *Reader) groupSummary(v *state.State, group string) GroupSummary {
 		g.Health = health.OfGroup(v, rd.now(), group)
 		g.RollsOut = activeRollout(v, group, rd.now()) != nil
 		g.ShowsRollout = shownRollout(v, group, rd.now()) != nil
-		scope := state.NarrowestScope(group, "", "")
-		g.HadClaims = g.UsesClaims && v.Claims.Newest(scope).Len+v.Assignments.Newest(scope).Len > 0
 	}
+	scope := state.NarrowestScope(group, "", "")
+	g.HadClaims = g.UsesClaims && v.Claims.Newest(scope).Len+v.Assignments.Newest(scope).Len > 0
 	if w := v.StaleGroups.Get(group); w != nil {
 		g.MassStaleUntil = w.DelayedUntil
 	}

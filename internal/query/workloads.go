@@ -52,6 +52,8 @@ type Placement struct {
 	Status health.Status
 	// Placed is true if the service chooses the subscription's owner. Otherwise it only watches.
 	Placed bool
+	// Declared is true if the group's workload names the subscription.
+	Declared bool
 	// Undeclared is true if the service knows the subscription only from peers that have chosen it.
 	Undeclared bool
 	// LeftBy is the former owner of a subscription that is not placed, and needs a new one. It is "" otherwise.
@@ -170,7 +172,9 @@ func (rd *Reader) Placement(k model.SubscriptionKey) (Placement, error) {
 	if x == nil || x.Retired {
 		return Placement{}, model.NotFound("subscription", k.Group+"/"+k.Subscription)
 	}
-	return rd.DescribePlacement(v, x), nil
+	p := rd.DescribePlacement(v, x)
+	p.Declared = v.Workloads.Declares(k.Group, k.Subscription)
+	return p, nil
 }
 
 // Run is a run with the address of its logs. LogsURL is "" if the workload has no template for it.

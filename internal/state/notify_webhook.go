@@ -197,6 +197,10 @@ type Attempt struct {
 	Response   string        `json:"response,omitempty"`
 	Error      string        `json:"error,omitempty"`
 	RetryAfter time.Duration `json:"retry_after_ns,omitempty"`
+	// To is the public part of the URL that was called, and URLNumber the webhook's at that time. Older attempts have
+	// neither.
+	To        string `json:"to,omitempty"`
+	URLNumber int    `json:"url_number,omitempty"`
 	// Early is true if the attempt was made before its time, and so does not count against the schedule.
 	Early bool `json:"early,omitempty"`
 	// Rejected is true if the receiver seemed to refuse this one event, and not to be down or busy.

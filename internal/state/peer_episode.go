@@ -60,6 +60,8 @@ type Orphan struct {
 	State model.OrphanState `json:"state"`
 	// Reason explains why the orphan was dismissed. It is "" for every other resolution.
 	Reason string `json:"reason,omitempty"`
+	// By names the operator who dismissed it, if the service has tokens.
+	By string `json:"by,omitempty"`
 	// Expired is true if the workload's dismiss_after has dismissed it.
 	Expired bool `json:"expired,omitempty"`
 	// Dropped is true if the peer is healthy, but no longer serves the subscription. Events then give "dropped" as the

@@ -36,6 +36,8 @@ type confirmation struct {
 
 	// seen is a digest of the state that the page shows. If it differs at the POST, the user must confirm again.
 	seen string
+	// isOutdated has the same effect, for a form that compares its fields itself.
+	isOutdated bool
 	// count is the number of affected objects. Above typedAbove, the user must type it to confirm.
 	count int
 	// needsToken is true if repeating the action would have a second effect. Its form then has a one-time token, so
@@ -176,7 +178,7 @@ func (f *form) handleSubmit(q *confirmation) {
 		f.redirectAfter(unchanged(q.noChangeMessage))
 	case q.Blocked != "":
 		f.renderConfirmation(http.StatusConflict, q, "", "")
-	case f.values.Get(paramSeen) != q.seen:
+	case f.values.Get(paramSeen) != q.seen, q.isOutdated:
 		f.renderConfirmation(
 			http.StatusConflict,
 			q,
@@ -244,12 +246,10 @@ func (f *form) showFailure(q *confirmation, err error) {
 func (f *form) renderConfirmation(status int, q *confirmation, title, text string) {
 	f.title = q.Button
 	q.Back = f.BasePath + f.back
-	q.Action = f.BasePath + f.route
+	q.Action = f.url(f.view) // the response is shown under this address, which must survive a reload
 	q.Notice = when(title != "", views.Live("notice", "alert", banner("notice", views.ToneWarn, all(title), all(text))))
-	q.Hidden = append(
-		f.set(paramOnce, pick(q.needsToken, rand.Text(), "")).hidden(),
-		views.Hidden{Name: paramSeen, Value: q.seen},
-	)
+	q.Hidden = slices.Concat(f.set(paramOnce, pick(q.needsToken, rand.Text(), "")).hidden(),
+		[]views.Hidden{{Name: paramSeen, Value: q.seen}}, q.Hidden)
 	q.Blocked = cmp.Or(q.Blocked, q.noChangeMessage)
 	for i := range q.Fields {
 		if field := &q.Fields[i]; f.values.Has(field.Name) {

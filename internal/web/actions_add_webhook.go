@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/coordsvc/coordsvc/internal/query"
 	"github.com/coordsvc/coordsvc/internal/web/views"
 	"github.com/coordsvc/coordsvc/internal/webhook"
 )
@@ -30,9 +29,12 @@ func (f *form) askAddWebhook() (*confirmation, error) {
 		selectField(paramFormat, "Receiver", formats...),
 		selectField(paramEvents, "Events", "", "Orphans for a program, alarms for people", "orphan.*", "Orphans",
 			"subscription.*", "Alarms", "*", "All events"),
-		f.groupField(paramIn, "All groups", func(query.GroupSummary) string { return "" }),
+		f.groupField(paramIn, "All groups"),
 		{Name: paramRoutingKey, Label: "Routing key", Hint: "Only for PagerDuty", Max: "255"},
-		{Name: paramTemplate, Label: "Template", Hint: `Only for a template, such as {"text": "{{text}}"}`, Max: "8192"},
+		{
+			Name: paramTemplate, Label: "Template", Hint: `Only for a template, such as {"text": "{{text}}"}`,
+			Max: "8192", Multiline: true,
+		},
 		{Name: paramDescription, Label: "Description", Max: "1024"},
 	}
 	q.do = func(ctx context.Context) (outcome, error) {

@@ -62,8 +62,6 @@ func (f *form) emptiedGroups(list []query.Peer) (warnings []node) {
 		}
 	}
 	for _, group := range slices.Sorted(maps.Keys(peers)) {
-		f.sum = f.Reader.BoundedSummary(group) // the summary of all groups is truncated, and may lack this one
-		f.now = f.sum.Now
 		if g, _ := f.counts(group); peers[group] >= g.Peers[model.StatusHealthy] {
 			n := len(slices.Compact(slices.Sorted(slices.Values(subs[group]))))
 			warnings = append(warnings, all(textf("No healthy worker would be left in {}.", group),

@@ -68,7 +68,7 @@ func readForm(w http.ResponseWriter, p *screen, name string) (*form, error) {
 func objectFields(values url.Values) view {
 	v := view{params: url.Values{}}
 	for _, name := range append(filterParams(), paramPeer, paramOrphan, paramSubscription, paramWebhook, paramMessage,
-		paramPlan, paramAssignment, paramSilence, paramAll, paramTime) {
+		paramPlan, paramAssignment, paramSilence, paramAll, paramTime, paramLost) {
 		if values.Get(name) != "" {
 			v.params[name] = values[name]
 		}

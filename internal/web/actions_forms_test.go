@@ -178,12 +178,12 @@ func TestChoosePeers_AllThatMatchAreThoseThatTheListShows(t *testing.T) {
 
 func TestAskEditWebhook_ChangesOnlyWhatWasTyped(t *testing.T) {
 	for want, fill := range map[string][]string{
-		"edit wh_1 -<nil> <nil> map[Authorization:[redacted]]": nil,
-		"edit wh_1 https://new.example/&[peer.* orphan.*] &[a b] map[authorization:Bearer x]": {
+		"edit wh_1 -<nil> <nil> <nil>": nil,
+		"edit wh_1 https://new.example/&[peer.* orphan.*] &[a b] &map[authorization:Bearer x]": {
 			"url", " https://new.example/ ", "types", "peer.*,orphan.*, ", "groups", "a , b",
 			"header_name", "authorization", "header_value", "Bearer x",
 		},
-		"edit wh_1 -<nil> <nil> map[]": {"header:Authorization", ""},
+		"edit wh_1 -<nil> <nil> &map[]": {"header:Authorization", ""},
 	} {
 		s := hooked()
 		s.hooks.endpoints[0].Headers = map[string]string{"Authorization": "[redacted]"}

@@ -73,6 +73,8 @@ func (f *form) askDismiss() (*confirmation, error) {
 			"{} claims are revoked, so {} must stop.",
 			joinFirst(holders, namesShown),
 		),
+		textf("A workload declares {}, so the alarm goes on until you remove that from the workload.",
+			joinFirst(f.declaredAmong(c.list), namesShown)),
 		"A new orphan opens when a worker that runs the subscription leaves or drops it.",
 	)
 	q.Fields = []views.Field{{Name: paramReason, Label: "Reason", Hint: "Optional; kept with the record.", Max: "1024"}}
@@ -87,4 +89,15 @@ func (f *form) askDismiss() (*confirmation, error) {
 			})
 	}
 	return q, nil
+}
+
+func (f *form) declaredAmong(orphans []query.Orphan) (names []string) {
+	for i := range orphans {
+		o := &orphans[i]
+		x, err := f.Reader.Placement(model.SubscriptionKey{Group: o.Group, Subscription: o.Subscription})
+		if err == nil && x.Declared {
+			names = append(names, o.Subscription)
+		}
+	}
+	return names
 }

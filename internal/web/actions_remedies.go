@@ -195,7 +195,7 @@ func (f *form) pauseFields() []views.Field {
 }
 
 func (f *form) remedy(ctx context.Context, kind model.RemedyKind, group string, names []string) (outcome, error) {
-	m := model.Remedy{Kind: kind, Reason: f.values.Get(paramReason)}
+	m := model.Remedy{Kind: kind, Reason: f.text(paramReason)}
 	var err error
 	if kind == model.RemedyPause {
 		if m.Length, err = f.duration(paramFor); err != nil {

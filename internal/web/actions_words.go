@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"strconv"
 	"strings"
 
 	"github.com/coordsvc/coordsvc/internal/model"
@@ -28,7 +29,7 @@ func describeError(err error) (status int, text string) {
 	case errors.As(err, &wrong):
 		parts := make([]string, len(wrong.Fields))
 		for i, f := range wrong.Fields {
-			parts[i] = capitalise(strings.ReplaceAll(strings.TrimPrefix(f.Pointer, "/"), "_", " ")) + " " + f.Detail
+			parts[i] = fieldLabel(f.Pointer) + " " + f.Detail
 		}
 		return http.StatusUnprocessableEntity, strings.Join(parts, "; ") + "."
 	case errors.As(err, &gone):
@@ -64,6 +65,16 @@ func describeError(err error) (status int, text string) {
 			"It timed out. Go back to see how far it got, then try again."
 	}
 	return http.StatusInternalServerError, "The service failed. Its log has the cause."
+}
+
+// fieldLabel turns a JSON pointer such as /event_types/1 into words: "Event types: number 2".
+func fieldLabel(pointer string) string {
+	field, item, _ := strings.Cut(strings.TrimPrefix(pointer, "/"), "/")
+	label := pick(field == paramURL, "The URL", capitalise(enumWords(field)))
+	if n, err := strconv.Atoi(item); err == nil {
+		return label + ": number " + strconv.Itoa(n+1)
+	}
+	return label + pick(item == "", "", ": "+item)
 }
 
 // notFoundError returns the error for a record that does not exist.

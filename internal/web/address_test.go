@@ -188,7 +188,7 @@ func TestDrainsKeepTheirFiltersInTheAddress(t *testing.T) {
 	assert.Equal(t, http.StatusBadRequest, get(t, h, "/drains?cursor=nonsense").Code)
 }
 
-func TestGroupSwitch_OpensTheGroupsPageFromAnywhere(t *testing.T) {
+func TestGroupSwitch_KeepsAListAndOtherwiseOpensTheGroupsPage(t *testing.T) {
 	s := rollout()
 	s.pageSize = 5
 	h := site1(t, s)
@@ -203,10 +203,10 @@ func TestGroupSwitch_OpensTheGroupsPageFromAnywhere(t *testing.T) {
 		})
 		return action, list
 	}
-	for _, path := range []string{
-		"/?", "/peers?cursor=page2&status=stale&group=billing&", "/peers/billing-consumer-0?group=billing&refresh=off&",
-		"/system?",
-	} {
+	action, list := kept("/peers?cursor=page2&status=stale&group=billing")
+	assert.Equal(t, "/peers", action)
+	assert.Equal(t, []string{"status=stale"}, list)
+	for _, path := range []string{"/?", "/peers/billing-consumer-0?group=billing&refresh=off&", "/system?"} {
 		action, list := kept(path + "time=local")
 		assert.Equal(t, "/groups", action, path)
 		assert.Equal(t, []string{"time=local"}, list, path)

@@ -6,8 +6,6 @@ import (
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
 
-const alarmsShown = 100
-
 // alarm is an open alarm with its group.
 type alarm struct {
 	health.Problem
@@ -19,7 +17,8 @@ type alarm struct {
 // alarms renders the page of open alarms and silences.
 func (p *screen) alarms() []node {
 	var open []alarm
-	for _, g := range worstFirst(p.groupsListed()) {
+	groups := p.rankedGroups(paramCursor, true)
+	for _, g := range groups.Items {
 		for _, t := range g.Health.Problems {
 			open = append(open, alarm{t, g.Group, g.Health.Level})
 		}
@@ -30,8 +29,9 @@ func (p *screen) alarms() []node {
 		{Name: "Cause", Wide: true},
 		{Name: "For", Width: views.WidthShare},
 	}
-	t := tableExcerpt(p, "alarms", "Open alarms", layout, listOf(open, alarmsShown), func(a *alarm) views.Row {
-		what := all(p.linkTo(p.alarmDetailsURL(a.group, &a.Problem), name(capitalise(a.What))), subline(name(a.group)))
+	list := model.List[alarm]{Items: open, Total: groups.Total, NextCursor: groups.NextCursor}
+	t := table(p, "alarms", "Open alarms", layout, list, func(a *alarm) views.Row {
+		what := all(p.linkTo(p.alarmDetailsURL(a.group, &a.Problem), name(capitalise(a.What))), subline(groupName(a.group)))
 		return row(elementID("al", a.group, string(a.Event)), what, views.Badge(levelStatus(a.level)),
 			all(name(a.Cause), subline(withCommands(a.Advice))), p.age(a.Since))
 	})

@@ -28,7 +28,7 @@ func (p *screen) audit() []node {
 			all(join("", each(shown, changeText)), subline(more)), p.clock(r.At))
 	})
 	return []node{
-		p.filter("Search names, addresses and actions"),
+		p.filter("Search people, actions, names and values", paramGroup),
 		t.ifEmpty(p.emptyListText("No change matches.", "No operator has changed anything yet.")),
 	}
 }

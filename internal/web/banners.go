@@ -77,7 +77,12 @@ func (p *screen) serviceAlarms() (list []node) {
 		}
 		list = append(list, banner(elementID("service", strconv.Itoa(i)), views.ToneWarn, textf(b.Title), text))
 	}
-	return list[:min(len(list), namesShown)]
+	if more := len(list) - namesShown; more > 0 {
+		return append(list[:namesShown], banner("service", views.ToneWarn,
+			plural(more, "1 more alarm is about coordsvc itself", "{} more alarms are about coordsvc itself"),
+			withCommands("`coordsvc alarms` lists them.")))
+	}
+	return list
 }
 
 func (p *screen) massStaleness() node {
@@ -91,6 +96,10 @@ func (p *screen) massStaleness() node {
 					textf(text, p.clock(g.MassStaleUntil))),
 			)
 		}
+	}
+	if more := max(len(list)-namesShown, 0) + p.unlistedInView().MassStale; more > 0 {
+		list = append(list[:min(len(list), namesShown)], banner("mass", views.ToneWarn,
+			plural(more, "Mass staleness in 1 more group", "Mass staleness in {} more groups"), nil))
 	}
 	return join("", list)
 }

@@ -3,14 +3,18 @@ package web
 import (
 	"cmp"
 	"context"
+	"slices"
 	"strings"
+	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/query"
+	"github.com/coordsvc/coordsvc/internal/state"
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
 
-const paramValue = "value"
+// paramLost is the time that identifies a former value.
+const paramValue, paramLost = "value", "lost"
 
 // checkpointOf renders the checkpoint on a subscription's page, or nil if none was saved.
 func (p *screen) checkpointOf(x *query.Placement) node {
@@ -46,14 +50,10 @@ func formerCauseText(cause model.FormerCause) string {
 
 func (p *screen) formerValuesOf(x *query.Placement) node {
 	var rows []any
-	earlier := 0
-	for _, f := range x.FormerValues {
-		if f.Earlier {
-			earlier++
-			continue
-		}
+	newestFirst := func(a, b *state.FormerCheckpoint) int { return b.LostAt.Compare(a.LostAt) }
+	for _, f := range slices.SortedStableFunc(slices.Values(x.FormerValues), newestFirst) {
 		undo := p.actionLink("Bring back", "undo-checkpoint", paramSubscription, pairValue(x.Group, x.Subscription),
-			paramCause, string(f.Cause))
+			paramCause, string(f.Cause), paramLost, lostAtText(f))
 		rows = append(rows, views.Facts(
 			fact(
 				formerCauseText(f.Cause),
@@ -62,20 +62,17 @@ func (p *screen) formerValuesOf(x *query.Placement) node {
 			fact("Lost", p.clock(f.LostAt)),
 		), views.Buttons(undo))
 	}
-	if earlier > 0 {
-		rows = append(rows, block("text dim",
-			all(plural(earlier, "1 earlier value is kept.", "{} earlier values are kept."),
-				textf("See coordsvc workload checkpoint --history --earlier."))))
-	}
 	return when(rows != nil, section("Former values", rows...))
 }
+
+func lostAtText(f *state.FormerCheckpoint) string { return f.LostAt.UTC().Format(time.RFC3339Nano) }
 
 // checkpointChange is a function that sets, clears or restores a subscription's checkpoint.
 type checkpointChange func(context.Context, model.SubscriptionKey) error
 
 // askCheckpoint returns the confirmation for changing a checkpoint. A new value does not invalidate it, because a
 // running handler keeps saving.
-func (f *form) askCheckpoint(button, title string, do checkpointChange) (*confirmation, error) {
+func (f *form) askCheckpoint(button, title, done string, do checkpointChange) (*confirmation, error) {
 	x, err := f.chosenPlacement()
 	if err != nil {
 		return nil, err
@@ -89,11 +86,11 @@ func (f *form) askCheckpoint(button, title string, do checkpointChange) (*confir
 	}
 	q.Effects = nodes(
 		"Its handler stops, and starts again from there. It may repeat work, or skip some.",
-		"You can bring the present value back for 30 days.",
+		"The present value is kept for 30 days, or until five later changes have replaced it. You can bring it back.",
 	)
 	q.do = func(ctx context.Context) (outcome, error) {
 		err := do(ctx, model.SubscriptionKey{Group: x.Group, Subscription: x.Subscription})
-		return successOutcome(withShortName("Replaced the checkpoint of %s", x.Subscription)), err
+		return successOutcome(withShortName(done, x.Subscription)), err
 	}
 	return q, nil
 }
@@ -107,7 +104,7 @@ func (f *form) askSetCheckpoint() (*confirmation, error) {
 		_, err := f.Service.SetCheckpoint(ctx, k, text)
 		return err
 	}
-	q, err := f.askCheckpoint("Set", "Set the checkpoint of {}?", set)
+	q, err := f.askCheckpoint("Set", "Set the checkpoint of {}?", "Set the checkpoint of %s", set)
 	if err == nil {
 		q.Fields = []views.Field{{
 			Name: paramValue, Label: "Value", Required: true, Max: "1024",
@@ -122,28 +119,35 @@ func (f *form) askClearCheckpoint() (*confirmation, error) {
 		_, err := f.Service.SetCheckpoint(ctx, k, "")
 		return err
 	}
-	return f.askCheckpoint("Clear", "Clear the checkpoint of {}?", erase)
+	return f.askCheckpoint("Clear", "Clear the checkpoint of {}?", "Cleared the checkpoint of %s", erase)
 }
 
 func (f *form) askUndoCheckpoint() (*confirmation, error) {
-	cause := model.FormerCause(f.values.Get(paramCause))
-	undo := func(ctx context.Context, k model.SubscriptionKey) error {
-		which := model.FormerFilter{Pattern: k.Subscription, Cause: cause}
-		changed, err := f.Service.UndoCheckpoints(ctx, k.Group, which)
-		if err == nil && len(changed) == 0 {
-			return model.NotFound("former value", k.Subscription)
-		}
-		return err
-	}
-	q, err := f.askCheckpoint("Bring back", "Bring back a former checkpoint of {}?", undo)
+	x, err := f.chosenPlacement()
 	if err != nil {
 		return nil, err
 	}
-	x, err := f.chosenPlacement()
-	for _, former := range x.FormerValues {
-		if former.Cause == cause && !former.Earlier {
-			q.Facts = append(q.Facts, fact(formerCauseText(cause), span("long", name(former.Value))))
+	i := slices.IndexFunc(x.FormerValues, func(former *state.FormerCheckpoint) bool {
+		return string(former.Cause) == f.values.Get(paramCause) && lostAtText(former) == f.values.Get(paramLost)
+	})
+	if i < 0 && !f.posted {
+		return nil, notFoundError("former value")
+	}
+	undo := func(ctx context.Context, k model.SubscriptionKey) error {
+		if i < 0 {
+			return model.ErrNotFound
 		}
+		former := x.FormerValues[i]
+		changed, err := f.Service.UndoCheckpoints(ctx, k.Group, model.FormerFilter{
+			Pattern: k.Subscription, Cause: former.Cause, Earlier: former.Earlier, LostAt: former.LostAt,
+		})
+		return pick(err == nil && len(changed) == 0, model.ErrNotFound, err)
+	}
+	q, err := f.askCheckpoint("Bring back", "Bring back a former checkpoint of {}?",
+		"Brought back a former checkpoint of %s", undo)
+	if err == nil && i >= 0 {
+		former := x.FormerValues[i]
+		q.Facts = append(q.Facts, fact(formerCauseText(former.Cause), span("long", name(cmp.Or(former.Value, "none")))))
 	}
 	return q, err
 }

@@ -114,7 +114,7 @@ func (p *screen) drainRow(x *query.Peer) views.Row {
 	r := row(
 		elementID("d", x.Group, x.InstanceID),
 		all(p.peerLink(x.Group, x.InstanceID), p.inGroup(x.Group),
-			subline(join(" · ", []node{name(x.Labels["version"]), textf("last seen {}", p.ago(x.LastSeen))}))),
+			subline(join(" · ", []node{shortVersion(x.Labels["version"]), textf("last seen {}", p.ago(x.LastSeen))}))),
 		all(
 			span("big", p.drainTime(x)),
 			when(x.Overdue, views.Badge(peerStatus(x))),

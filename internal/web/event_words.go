@@ -71,7 +71,7 @@ func (p *screen) phrase(place string, d *model.EventData, brief bool) node {
 		ids := successorsIn(d)
 		return cmp.Or(firstFew(ids, len(ids), listed, workerLink), textf("a successor"))
 	case "{version}":
-		return cmp.Or(name(d.Version), textf("the new workers"))
+		return cmp.Or(shortVersion(d.Version), textf("the new workers"))
 	case "{verdict}":
 		return nodeOf(string(cmp.Or(d.Verdict, "judged")))
 	case "{ending}":
@@ -97,7 +97,7 @@ func (p *screen) eventDetails(e *model.Event) node {
 	return join(" · ", nodes(
 		p.inGroup(d.Group), when(!resolutionSaid, enumWords(d.Resolution)),
 		intentNote(d.Intent, e.Type == model.EventPeerTerminated), name(d.Reason),
-		textf("version {}", name(d.Version)), name(d.Detail),
+		textf("version {}", shortVersion(d.Version)), name(d.Detail),
 		textf("on {}", firstFew(d.Peers, len(d.Peers), namesShown, shortLink)),
 		textf("incarnations {}", joinFirst(d.Incarnations, 2)),
 		when(busy, textf("{} in flight", optionalNumber(d.InFlightCount))),

@@ -101,7 +101,8 @@ func (p *screen) filter(placeholder string, controls ...string) node {
 	f := views.Filter{Action: p.BasePath + p.route, Q: p.get(paramQ), Placeholder: placeholder}
 	keep := p.with(paramQ, "")
 	for _, name := range controls {
-		f.Fields = append(f.Fields, withSelected(p.control(name), p.get(name)))
+		field := pick(name == paramGroup, p.groupField(paramGroup, "All groups"), p.control(name))
+		f.Fields = append(f.Fields, withSelected(field, p.get(name)))
 		keep = keep.set(name, "")
 	}
 	f.Keep = keep.hidden()
@@ -128,7 +129,7 @@ func (p *screen) filtered() bool {
 func (v view) peerQuery() query.PeerQuery {
 	flag := v.get(paramFlag)
 	q := query.PeerQuery{
-		Page: v.page(peersPerPage), Group: v.group(), Q: strings.TrimSpace(v.get(paramQ)), Dashboard: true,
+		Page: v.page(peersPerPage), Group: v.group(), Q: v.get(paramQ), Dashboard: true,
 		Overdue: flag == flagOverdue, Stuck: flag == flagStuck, Flapping: flag == flagFlapping,
 		HideEnded: !v.has(paramQ, paramStatus, paramLabel, paramFlag, paramBy),
 		Order: map[string]query.PeerOrder{

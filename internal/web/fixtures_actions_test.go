@@ -153,9 +153,9 @@ func (h *hooks) RotateSecret(_ context.Context, id string, req webhook.RotateSec
 }
 
 func (h *hooks) Patch(_ context.Context, id string, req webhook.Patch) (webhook.Webhook, error) {
-	if req.Headers != nil {
+	if req.Enabled == nil {
 		return webhook.Webhook{}, h.stage.deeds.do("edit",
-			fmt.Sprint(id, " ", *cmp.Or(req.URL, new("-")), req.EventTypes, req.Groups, *req.Headers))
+			fmt.Sprint(id, " ", *cmp.Or(req.URL, new("-")), req.EventTypes, req.Groups, req.Headers))
 	}
 	return webhook.Webhook{}, h.stage.deeds.do("enable", fmt.Sprint(id, " ", *req.Enabled))
 }

@@ -109,14 +109,19 @@ func (f *fleet) reads(path string) string {
 }
 
 // link is the address of a page's first link with that text, or "".
-func (f *fleet) link(path, label string) (href string) {
+func (f *fleet) link(path, label string) string {
+	f.t.Helper()
+	return append(f.links(path, label), "")[0]
+}
+
+func (f *fleet) links(path, label string) (hrefs []string) {
 	f.t.Helper()
 	walk(f.t, get(f.t, f.site, path).Body.String(), func(n *html.Node) {
-		if href == "" && n.Data == "a" && strings.TrimSpace(text(n)) == label {
-			href = attr(n, "href")
+		if n.Data == "a" && strings.TrimSpace(text(n)) == label {
+			hrefs = append(hrefs, attr(n, "href"))
 		}
 	})
-	return href
+	return hrefs
 }
 
 func (f *fleet) shows(path string, texts ...string) {
@@ -292,7 +297,7 @@ func TestJobs_ShowTheLastRunAndTheNext(t *testing.T) {
 		}
 		time.Sleep(2 * time.Minute)
 		f.shows("/groups/default", "backup Idle for 2 min 2 min ago 2 min ago 01:00:00",
-			"export Failing for 2 min 2 min ago never", "1 job In trouble", "1 worker Missing")
+			"export Failing for 2 min 2 min ago never", "1 job Failing", "1 worker Missing")
 	})
 }
 

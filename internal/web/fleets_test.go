@@ -298,11 +298,22 @@ func TestSubscription_ShowsItsOwnerAndSuccessorAndCanBePaused(t *testing.T) {
 			return do(t, f.site, "/actions/set-checkpoint"+object, "value", value)
 		}
 		assert.Contains(t, set("page 7").Body.String(), "is not JSON")
-		assert.Equal(t, "Replaced the checkpoint of x/y", resultOf(t, f.site, set(` "<b>7" `)))
+		assert.Equal(t, "Set the checkpoint of x/y", resultOf(t, f.site, set(` "<b>7" `)))
 		f.shows(page, `Checkpoint "<b>7" Saved`, "By an operator", "Set Clear")
-		do(t, f.site, "/actions/clear-checkpoint"+object)
+		time.Sleep(time.Second)
+		cleared := do(t, f.site, "/actions/clear-checkpoint"+object)
+		assert.Equal(t, "Cleared the checkpoint of x/y", resultOf(t, f.site, cleared))
 		f.shows(page, "Checkpoint It has no value.", `Former values Before an operator's change "<b>7"`)
-		do(t, f.site, "/actions/undo-checkpoint"+object+"&cause=operator")
+		do(t, f.site, f.link(page, "Bring back"))
 		f.shows(page, `Checkpoint "<b>7" Saved`)
+
+		for _, value := range []string{"1", "2", "3"} {
+			time.Sleep(time.Second)
+			set(value)
+		}
+		second := f.links(page, "Bring back")[1]
+		f.shows(second, "Now 3 Before an operator's change 1")
+		do(t, f.site, second)
+		f.shows(page, "Checkpoint 1 Saved")
 	})
 }

@@ -33,6 +33,9 @@ func (p *screen) groupPage() []node {
 	// page.
 	urgent := b.Health.Level.NeedsPerson() || b.Current() == nil || b.Outlook() == model.OutlookFailing
 	attention := p.attentionTable(&b)
+	if hasOnlyJobs(&b) { // the bar, the chart and the drains would be empty between two runs
+		return []node{attention, p.jobs(&b), when(b.Rollout != nil, p.progress(&b)), p.groupSettings(&b)}
+	}
 	return []node{
 		when(urgent, attention),
 		p.jobs(&b),
@@ -47,6 +50,8 @@ func (p *screen) groupPage() []node {
 		p.groupSettings(&b),
 	}
 }
+
+func hasOnlyJobs(b *query.Board) bool { return b.Jobs.Total > 0 && b.Jobs.Total >= b.Health.Total }
 
 // leftWorkersInGroup is how many departed workers' orphans are listed on a group's page.
 const leftWorkersInGroup = 4
@@ -63,7 +68,8 @@ func groupStatus(h *health.Group, progress *query.Progress) views.Status {
 // groupSummary renders the reason for a group's health, unless the panels below show it.
 func (p *screen) groupSummary(b *query.Board) node {
 	reason := b.Health.Level == health.Changing && b.Current() == nil
-	return dim(join(" · ", nodes(groupTotals(b), when(reason, name(b.Health.Reason)),
+	return dim(join(" · ", nodes(groupTotals(b),
+		name(pick(reason, b.Health.Reason, b.Health.StandIn)),
 		when(!reason, span("late",
 			plural(b.Health.Late.Count, "1 step late", b.Health.Late.CountPrefix()+"{} steps late"))),
 		textf("in trouble for {}", p.age(b.Health.Since)))))
@@ -74,9 +80,10 @@ func groupTotals(b *query.Board) node {
 	for i := range b.WorkerTiles {
 		room += roomOf(&b.WorkerTiles[i])
 	}
+	running := textf("{} of {} running on {}", b.Health.Running(),
+		countNoun(b.Health.Total, "subscription", "subscriptions"), countNoun(countActive(b.WorkerTiles), "worker", "workers"))
 	return join(" · ", nodes(
-		textf("{} of {} running on {}", b.Health.Running(), countNoun(b.Health.Total, "subscription", "subscriptions"),
-			countNoun(countActive(b.WorkerTiles), "worker", "workers")),
+		pick(hasOnlyJobs(b), plural(b.Jobs.Total, "1 job", "{} jobs"), running),
 		when(b.Health.Tally[state.RowIdle] > 0, textf("{} idle", b.Health.Tally[state.RowIdle])),
 		when(hasLimits(b), pick(room > 0, textf("room for {} more", room), textf("no room for more"))),
 		spareWorkers(b.Capacity.CanLose),
@@ -193,14 +200,14 @@ func (p *screen) groupSettings(w *query.Board) node {
 	defaults := model.DefaultWorkload(w.Group)
 	for _, setting := range model.WorkloadSettings() {
 		value := setting.Value(declared)
-		if setting.IsUnset(declared) {
+		if setting.IsUnset(declared) || setting.Key == "heartbeat_timeout" { // the one in force follows
 			continue
 		}
 		if !w.Watched || !setting.OnlyPlaced || value != setting.Value(&defaults) {
 			facts = append(facts, fact(setting.Key, settingValue(value)))
 		}
 	}
-	facts = append(facts, fact("Heartbeat timeout", when(g.HeartbeatTimeout > 0, durationText(g.HeartbeatTimeout))),
+	facts = append(facts, fact("heartbeat_timeout", when(g.HeartbeatTimeout > 0, durationText(g.HeartbeatTimeout))),
 		fact("Changed", p.clock(w.UpdatedAt)))
 	return block("panel detail", section("Settings",
 		when(w.UpdatedAt.IsZero(), block("text dim", "No workload is declared, so these are the defaults.")),

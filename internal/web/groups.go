@@ -12,27 +12,25 @@ import (
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
 
-// groupsListed returns the groups for the table. A token that is limited to some groups always gets all of those.
+// groupsListed returns the summarised groups of the view. A token that is limited to some groups always gets all of those.
 func (p *screen) groupsListed() []query.GroupSummary {
 	return pick(p.reader.isLimited(), p.sum.Groups, p.groups())
 }
 
-// groupTable renders the groups in trouble first, then those with a rollout, and then the rest. The last two parts are
-// sorted by name, so that a brief change moves no row.
+// rankedGroups returns a page of the groups that groupsListed samples.
+func (p *screen) rankedGroups(cursor string, onlyAlarmed bool) model.List[query.GroupSummary] {
+	list, err := p.Reader.RankedGroups(query.GroupQuery{
+		Group: pick(p.reader.isLimited(), "", p.group()), OnlyAlarmed: onlyAlarmed,
+		Page: model.Page{Limit: groupsShown, Cursor: p.get(cursor)},
+	})
+	p.failed(err)
+	return list
+}
+
+// groupTable renders the groups in trouble first, then those with a rollout, and then the rest.
 func (p *screen) groupTable() node {
-	groups := worstFirst(p.groupsListed())
-	calm := func(g query.GroupSummary) bool { return !g.Health.Level.NeedsPerson() }
-	if i := slices.IndexFunc(groups, calm); i >= 0 {
-		slices.SortFunc(groups[i:], func(a, b query.GroupSummary) int {
-			return cmp.Or(pick(a.ShowsRollout, 0, 1)-pick(b.ShowsRollout, 0, 1), strings.Compare(a.Group, b.Group))
-		})
-	}
-	list := listOf(groups, pick(p.has(paramShow), len(groups), groupsShown))
-	t := tableExcerpt(p, "fleet", "Groups", groupColumns(), list, p.groupRow)
-	if len(groups) > groupsShown {
-		t.links(p.toggle(paramShow, "all groups", "fewer groups"))
-	}
-	return when(len(groups) > 0, t)
+	list := p.rankedGroups(paramFleet, false)
+	return when(list.Total > 0, table(p, paramFleet, "Groups", groupColumns(), list, p.groupRow))
 }
 
 func groupColumns() []views.Column {
@@ -63,7 +61,7 @@ func (p *screen) groupRow(g *query.GroupSummary) views.Row {
 		all(p.groupLink(g.Group), subline(join(" · ", nodes(reason, behind)))),
 		all(views.Badge(groupStatus(h, &progress)), subline(textf("for {}", p.age(h.Since)))),
 		views.DrawTrack(p.healthStrip(p.Reader.LastHour(g.Group), h.Level)),
-		when(h.Total > 0, textf("{} of {}", h.Running(), h.Total)), p.groupWorkers(g.Group),
+		when(h.Total > 0, textf("{} of {}", h.Running(), h.Total)), groupWorkers(g),
 		p.versionCell(&progress))
 	r.Key = levelStatus(h.Level).Key
 	r.Urgent = h.Level.NeedsPerson()
@@ -76,7 +74,7 @@ func (p *screen) versionCell(progress *query.Progress) node {
 	r := progress.Rollout
 	if r == nil {
 		versions := slices.DeleteFunc(slices.Clone(progress.Versions), func(v string) bool { return v == "" })
-		return firstFew(versions, len(versions), 2, name)
+		return firstFew(versions, len(versions), 2, shortVersion)
 	}
 	g := progress.Segments
 	badge := rolloutBadge(r)
@@ -88,8 +86,8 @@ func (p *screen) versionCell(progress *query.Progress) node {
 }
 
 // groupWorkers renders a group's number of workers. The cell has room for one more count, so it gets the most urgent.
-func (p *screen) groupWorkers(group string) node {
-	g, _ := p.counts(group)
+func groupWorkers(summary *query.GroupSummary) node {
+	g, _ := withShownStatuses(*summary)
 	return all(countWorking(&g), subline(cmp.Or(
 		coloured(toneAttention, plural(countStale(&g), "+1 stale", "+{} stale")),
 		coloured(toneWarning, plural(g.Overdue, "1 overdue", "{} overdue")),

@@ -51,7 +51,7 @@ func (p *screen) rollingGroups(groups []query.GroupSummary) node {
 		}
 	}
 	slices.Sort(names)
-	return firstFew(names, len(names), namesShown, p.groupLink)
+	return firstFew(names, len(names)+p.unlistedInView().RollingOut, namesShown, p.groupLink)
 }
 
 // failingRolloutHeadline describes the first rollout whose new version crashes or fails, while no group has an alarm
@@ -92,12 +92,17 @@ func (p *screen) countAlarmedInView() (n int) {
 	for _, g := range p.groups() {
 		n += countAlarmed(&g.Health)
 	}
-	return n
+	return n + p.unlistedInView().Affected
+}
+
+// unlistedInView returns what the view's groups have, beyond those in p.groups.
+func (p *screen) unlistedInView() query.Unlisted {
+	return pick(p.has(paramGroup), query.Unlisted{}, p.sum.Unlisted)
 }
 
 // otherProblemLinks renders links to the problems that a headline about the given group does not mention.
 func (p *screen) otherProblemLinks(shown string) node {
-	others := 0
+	others := p.sum.Unlisted.Alarmed
 	worst := health.Degraded
 	for i := range p.sum.Groups {
 		if g := &p.sum.Groups[i]; g.Group != shown && g.Health.Level.NeedsPerson() {

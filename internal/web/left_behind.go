@@ -83,6 +83,6 @@ func (p *screen) takeoverActions(left *query.LeftBehind) node {
 
 // hadClaims reports whether a group uses claims or assignments. For "", it reports whether any group does.
 func (p *screen) hadClaims(group string) bool {
-	return slices.ContainsFunc(p.sum.Groups,
-		func(g query.GroupSummary) bool { return (group == "" || g.Group == group) && g.HadClaims })
+	had := func(g query.GroupSummary) bool { return g.HadClaims }
+	return had(p.summaryOf(group)) || group == "" && slices.ContainsFunc(p.sum.Groups, had) // a team's total lacks it
 }

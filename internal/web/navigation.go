@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/model/spelling"
 	"github.com/coordsvc/coordsvc/internal/query"
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
@@ -45,6 +44,7 @@ func groupTabs() []groupTab {
 		{"Orphans", "/orphans", ""},
 		{"Rollouts", "/rollouts", ""},
 		{"Events", "/events", ""},
+		{"Audit", "/audit", ""},
 		{"Claims", "/assignments", "/plans"},
 		{"Elections", "/elections", ""},
 	}
@@ -60,9 +60,8 @@ func (p *screen) isInGroup() bool {
 }
 
 func (p *screen) groupPages() []views.Link {
-	const longestLabel = 32
 	pages := []views.Link{{
-		Label: spelling.Shorten(p.group(), longestLabel), Href: p.url(p.groupView(p.group())),
+		Label: p.group(), Href: p.url(p.groupView(p.group())),
 		Current: p.under("/groups"),
 	}}
 	for _, tab := range groupTabs() {

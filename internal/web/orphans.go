@@ -129,7 +129,7 @@ func (p *screen) orphanRow(o *query.Orphan) views.Row {
 			views.Badge(orphanStatus(o)), p.orphanAge(o),
 			all(p.peerLink(o.Group, o.InstanceID),
 				subline(causeOf(o).Label, intentNote(o.Intent, o.Cause != model.StatusDraining), p.orphanDeadline(o))),
-			all(p.orphanOutcome(o), subline(name(o.DismissReason)), p.orphanActions(o))),
+			all(p.orphanOutcome(o), p.orphanActions(o))),
 	)
 }
 
@@ -151,6 +151,9 @@ func (p *screen) orphanOutcome(o *query.Orphan) node {
 	a := o.Assignment
 	x := p.placementOf(o)
 	switch {
+	case o.Resolution == model.ResolvedDismissed:
+		fate = all(coloured(toneGood, enumWords(o.Resolution)), textf("by {}", o.DismissedBy), p.ago(o.ResolvedAt),
+			subline(name(o.DismissReason)))
 	case o.State == model.OrphanResolved:
 		fate = all(coloured(toneGood, enumWords(o.Resolution)), p.ago(o.ResolvedAt), textf("now runs on {}", covered))
 	case o.State == model.OrphanDelayed && p.hadClaims(o.Group):

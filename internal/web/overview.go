@@ -44,15 +44,32 @@ func (p *screen) firstSteps() []node {
 		block("text dim", "It turns stale unless you repeat that within the heartbeat timeout.")))}
 }
 
-// counts returns the summary of a group, or of all groups for "". A terminated worker that may still be working is not
-// counted as terminated.
-func (p *screen) counts(group string) (g query.GroupSummary, total int) {
-	i := slices.IndexFunc(p.sum.Groups, func(g query.GroupSummary) bool { return g.Group == group })
+// summaryOf returns the summary of a group, or of all groups for "". It reads one that the page's summary lacks.
+func (p *screen) summaryOf(group string) query.GroupSummary {
 	if group == "" {
-		g = p.sum.GroupSummary
-	} else if i >= 0 {
-		g = p.sum.Groups[i]
+		return p.sum.GroupSummary
 	}
+	if i := slices.IndexFunc(p.sum.Groups, func(g query.GroupSummary) bool { return g.Group == group }); i >= 0 {
+		return p.sum.Groups[i]
+	}
+	g, known := p.readLater[group]
+	if !known && len(p.sum.Groups) < p.sum.TotalGroups {
+		list, err := p.Reader.Groups(query.GroupQuery{Group: group, Page: model.Page{Limit: 1}})
+		if !p.failed(err) && len(list.Items) > 0 {
+			g = list.Items[0]
+		}
+		p.readLater[group] = g
+	}
+	return g
+}
+
+// counts is like summaryOf, with the statuses that the pages show, and the number of all workers.
+func (p *screen) counts(group string) (g query.GroupSummary, total int) {
+	return withShownStatuses(p.summaryOf(group))
+}
+
+// withShownStatuses does not count a terminated worker as terminated if it may still be working.
+func withShownStatuses(g query.GroupSummary) (_ query.GroupSummary, total int) {
 	peers := map[model.Status]int{
 		model.StatusDraining: g.EndUncertain, model.StatusTerminated: -g.EndUncertain - g.Overdue,
 	}

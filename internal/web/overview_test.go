@@ -76,7 +76,7 @@ func TestNavigation_HasTheServicesTabsOrThoseOfAGroup(t *testing.T) {
 		return mainText("<main <" + nav)
 	}
 	const tabs = "Groups Workers Orphans Events Alarms Webhooks System"
-	const inGroup = "Groups Alarms Webhooks System orders Subscriptions Workers Orphans Rollouts Events"
+	const inGroup = "Groups Alarms Webhooks System orders Subscriptions Workers Orphans Rollouts Events Audit"
 	assert.Equal(t, inGroup, menu(calmGroup(2, 1)(), "/groups/orders"))
 	assert.Equal(t, inGroup+" Claims", menu(rollout(), "/drains?group=orders"))
 	assert.Equal(t, tabs+" All groups Subscriptions Elections", menu(elected(), "/"))

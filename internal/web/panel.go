@@ -40,8 +40,8 @@ func table[R any](
 		t.Rows = append(t.Rows, row(&list.Items[i]))
 	}
 	t.note(when(list.Partial, "This search has read only a part of the records. The next page continues it."))
-	// The claims table shares a page with another list, and so has its own cursor parameter.
-	cursor := pick(id == paramClaims, paramClaims, paramCursor)
+	// These tables share a page with another list, and so have their own cursor parameters.
+	cursor := pick(id == paramClaims || id == paramFleet, id, paramCursor)
 	if p.has(cursor) {
 		t.Pages = append(t.Pages, p.to("First page", p.set(cursor, "")))
 	}

@@ -109,7 +109,7 @@ func (p *screen) versionSection(seats []query.WorkerTile, sc squareScale) (secti
 	for i := range seats {
 		total += len(seats[i].SubscriptionTiles)
 	}
-	section.Title = all(when(version == seats[len(seats)-1].Version, name(version)),
+	section.Title = all(when(version == seats[len(seats)-1].Version, shortVersion(version)),
 		dim(countNoun(countActive(seats), "worker,", "workers,"), countNoun(total, "subscription", "subscriptions")))
 	if len(seats) > workerRowsShown {
 		seats = problemsFirst(seats)

@@ -23,7 +23,8 @@ func (p *screen) plan() []node {
 	if p.failed(nameNotFound(err, "plan")) {
 		return nil
 	}
-	p.setRecordTitle("Plan for "+plan.Group, "Assignments", p.at("/assignments"))
+	p.setView(p.set(paramGroup, plan.Group))
+	p.setRecordTitle("Plan for "+plan.Group, "Assignments", p.inSameGroup("/assignments"))
 	return []node{
 		views.Detail(
 			"plan",
@@ -139,8 +140,8 @@ func planContent(plan *state.Plan) string {
 // askPlan builds the confirmation for creating a plan. Applying it is a separate action.
 func (f *form) askPlan() (*confirmation, error) {
 	q := newConfirmation("Make the plan", textf("Plan takeovers for the open orphans?"))
-	group := f.groupField(paramIn, "", func(g query.GroupSummary) string {
-		return " · " + countNoun(g.OpenOrphans, "open orphan", "open orphans")
+	group := f.withNotes(f.groupField(paramIn, ""), func(g query.GroupSummary) string {
+		return countNoun(g.OpenOrphans, "open orphan", "open orphans")
 	})
 	group.Required = true
 	group.Value = f.values.Get(paramGroup)

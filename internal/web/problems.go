@@ -55,15 +55,16 @@ func (p *screen) worstProblems(groups []query.GroupSummary, withPaused bool) nod
 		})
 		orphans := pick(p.isOverview, nil, p.orphanProblemRows(g.Group, &g.Health)) // the overview has a panel for them
 		for _, r := range slices.Concat(orphans, shown, p.groupProblemRows(g.Group, &g.Health)) {
-			r.Cells[0] = all(r.Cells[0], when(several, subline(name(g.Group))))
+			r.Cells[0] = all(r.Cells[0], when(several, subline(groupName(g.Group))))
 			rows = append(rows, r)
 		}
 		notes = append(notes, p.linkTo(p.groupView(g.Group),
 			plural(max(len(causes)-problemsShown, 0), "1 more cause in {}", "{} more causes in {}", g.Group)))
 	}
 	rest := each(groups[min(len(groups), problemGroupsShown):], func(g query.GroupSummary) string { return g.Group })
+	total := len(rest) + p.unlistedInView().Alarmed
 	return attentionPanel(rows,
-		append(notes, textf("See also {}", firstFew(rest, len(rest), namesShown, p.groupLink)))...)
+		append(notes, textf("See also {}", firstFew(rest, total, namesShown, p.groupLink)))...)
 }
 
 // problemRow renders one row for all subscriptions with the same cause. Its actions apply to all of them.
@@ -127,7 +128,7 @@ func (p *screen) orphanProblemRows(group string, h *health.Group) (rows []views.
 		}
 		switch t.Kind {
 		case health.OfJobs:
-			subject, label, section = countNoun(t.Count, "job", "jobs"), "In trouble", "job"
+			subject, label, section = countNoun(t.Count, "job", "jobs"), "Failing", "job"
 			remedies = pick(g.OpenOrphans > 0, remedies, nil) // a run that is going leaves nothing to dismiss
 		case health.OfFlapping:
 			label, section = "Flapping", "flapping"

@@ -26,6 +26,8 @@ type screen struct {
 	r      *http.Request
 	reader viewer
 	sum    query.Summary
+	// readLater has the groups that summaryOf has read in addition.
+	readLater map[string]query.GroupSummary
 	// tab is the one that the page is under, or "".
 	tab string
 	// id is the ID of the record that the page shows, if any. crumb is the link back to its list.
@@ -42,7 +44,7 @@ type screen struct {
 }
 
 func (s *site) screen(r *http.Request, v view) *screen {
-	p := &screen{site: s, view: v, r: r, reader: s.viewerOf(r)}
+	p := &screen{site: s, view: v, r: r, reader: s.viewerOf(r), readLater: map[string]query.GroupSummary{}}
 	p.Reader, p.Webhooks = s.sourcesFor(p.reader)
 	p.readCounts(v.group())
 	return p
@@ -155,26 +157,41 @@ func partsOf(parts []model.PartHealth) node {
 	})))
 }
 
-// groupSwitch renders the selector that opens a group's page, or the list of all groups.
+// groupSwitch renders the selector of a group. On a list, it keeps that list and its filters. Elsewhere it opens the
+// group's page, or the list of all groups.
 func (p *screen) groupSwitch() node {
 	if p.noLiveUpdates || p.sum.Groups == nil {
 		return nil
 	}
-	f := p.groupField(paramGroup, "All groups", func(query.GroupSummary) string { return "" })
-	return views.GroupSwitch(p.BasePath+"/groups", p.at("").hidden(), withSelected(f, p.group()))
+	to := p.at("/groups")
+	if p.id == "" && slices.ContainsFunc(groupTabs(), p.isAt) && p.route != "/rollouts" || p.route == "/alarms" {
+		to = p.with(paramGroup, "")
+	}
+	f := p.groupField(paramGroup, "All groups")
+	return views.GroupSwitch(p.BasePath+to.route, to.hidden(), withSelected(f, p.group()))
 }
 
 // groupField returns a select element for a group. If none is not "", it labels a choice for all groups. With too many
 // groups, it returns a text field.
-func (p *screen) groupField(name, none string, note func(query.GroupSummary) string) views.Field {
-	if len(p.sum.Groups) > query.MaxGroups {
+func (p *screen) groupField(name, none string) views.Field {
+	if p.sum.TotalGroups > query.MaxGroups {
 		return views.Field{Name: name, Label: "Group", Max: "255"}
 	}
 	options := pick(none != "" && !p.reader.isLimited(), []string{"", none}, nil)
-	for _, g := range p.sum.Groups {
-		options = append(options, g.Group, g.Group+note(g))
+	for _, group := range p.sum.GroupNames {
+		options = append(options, group, group)
 	}
 	return selectField(name, "Group", options...)
+}
+
+// withNotes adds a note to each choice of a groupField.
+func (p *screen) withNotes(f views.Field, note func(query.GroupSummary) string) views.Field {
+	for i := range f.Choices {
+		if c := &f.Choices[i]; c.Value != "" {
+			c.Label += " · " + note(p.summaryOf(c.Value))
+		}
+	}
+	return f
 }
 
 // groups returns the groups that the URL selects.
@@ -186,10 +203,12 @@ func (p *screen) groups() []query.GroupSummary {
 
 // inGroup renders a record's group, but only on a page that shows several groups.
 func (p *screen) inGroup(group string) node {
-	return when(!p.has(paramGroup) && len(p.sum.Groups) > 1, subline(name(group)))
+	return when(!p.has(paramGroup) && len(p.sum.Groups) > 1, subline(groupName(group)))
 }
 
-func (p *screen) groupLink(group string) node { return p.linkTo(p.groupView(group), name(group)) }
+func groupName(group string) node { return span("group-name", name(group)) }
+
+func (p *screen) groupLink(group string) node { return p.linkTo(p.groupView(group), groupName(group)) }
 
 // peerLink links to a worker's page. On the pages of one group, it uses the short name.
 func (p *screen) peerLink(group, id string) node {
@@ -203,10 +222,8 @@ func (p *screen) peerLink(group, id string) node {
 func (p *screen) shortPeerLink(group, id string) node {
 	const shortEnough = 20
 	label := podName(id)
-	if i := slices.IndexFunc(p.sum.Groups, func(g query.GroupSummary) bool { return g.Group == group }); i >= 0 {
-		if rest := strings.TrimPrefix(id, p.sum.Groups[i].WorkerPrefix); rest != id && len(id) > shortEnough {
-			label = views.Shortened("…"+rest, id)
-		}
+	if rest := strings.TrimPrefix(id, p.summaryOf(group).WorkerPrefix); rest != id && len(id) > shortEnough {
+		label = views.Shortened("…"+rest, id)
 	}
 	return p.linkTo(p.record("/peers", group, id), label)
 }

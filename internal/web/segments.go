@@ -1,7 +1,10 @@
 package web
 
 import (
+	"cmp"
 	"fmt"
+	"regexp"
+	"strings"
 
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/query"
@@ -65,8 +68,18 @@ func oldVersions(r *query.RolloutRecord) node {
 	return pick(len(r.From) == 0, textf("the old workers"), firstFew(r.From, len(r.From), 2, versionName))
 }
 
-func versionName(version string) node {
-	return pick(version == "", textf("no version"), name(version))
+func versionName(version string) node { return cmp.Or(shortVersion(version), textf("no version")) }
+
+var longHash = regexp.MustCompile(`[0-9a-f]{16,}`)
+
+// shortVersion renders a version. It shows a commit or a digest by its beginning, as Git does.
+func shortVersion(version string) node {
+	const hashShown = 8
+	short := longHash.ReplaceAllStringFunc(version, func(hash string) string {
+		isTime := !strings.ContainsAny(hash, "abcdef")
+		return pick(isTime, hash, hash[:hashShown])
+	})
+	return pick(short == version, name(version), views.Shortened(short, version))
 }
 
 // rolloutName renders a rollout's name, such as "v1 → v2".

@@ -59,9 +59,9 @@ func (f *form) askSilence() (*confirmation, error) {
 	q.Effects = nodes("Choose a group, workers or subscriptions. To silence everything, enter * for workers.",
 		"No webhook is called about them. Orphans are still detected, shown and claimed.", afterSilence)
 	q.Fields = []views.Field{
-		f.groupField(paramIn, "Any group", func(g query.GroupSummary) string {
-			_, total := f.counts(g.Group)
-			return " · " + countNoun(total, "worker", "workers")
+		f.withNotes(f.groupField(paramIn, "Any group"), func(g query.GroupSummary) string {
+			_, total := withShownStatuses(g)
+			return countNoun(total, "worker", "workers")
 		}),
 		{Name: paramPeers, Label: "Workers", Hint: "A pattern of instance ids with * and ?; empty for any", Max: "255"},
 		{Name: paramSubs, Label: "Subscriptions", Hint: "A pattern; empty for any", Max: "512"},

@@ -49,7 +49,29 @@ type stage struct {
 func (s *stage) Summary() query.Summary {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.summary
+	sum := s.summary
+	sum.GroupNames = each(sum.Groups, func(g query.GroupSummary) string { return g.Group })
+	return sum
+}
+
+func (s *stage) Groups(query.GroupQuery) (list model.List[query.GroupSummary], err error) {
+	return list, nil
+}
+
+func (s *stage) RankedGroups(q query.GroupQuery) (list model.List[query.GroupSummary], err error) {
+	groups := s.Summary().Groups
+	rank := func(g *query.GroupSummary) int {
+		return pick(g.Health.Level.NeedsPerson(), int(g.Health.Level), pick(g.ShowsRollout, 1, 0))
+	}
+	for _, g := range groups {
+		if (q.Group == "" || q.Group == g.Group) && q.Team.Has(g.Group) {
+			list.Items = append(list.Items, g)
+			list.Total += pick(q.OnlyAlarmed, len(g.Health.Problems), 1)
+		}
+	}
+	slices.SortStableFunc(list.Items, func(a, b query.GroupSummary) int { return rank(&b) - rank(&a) })
+	list.Items = list.Items[:min(len(list.Items), q.Page.Limit)]
+	return list, nil
 }
 
 func (s *stage) Usages(model.Team, int) []query.Usage {

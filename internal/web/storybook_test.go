@@ -25,7 +25,9 @@ var (
 func TestMain(m *testing.M) {
 	flag.Parse()
 	if *storybook != "" {
-		panic(serveStories(*storybook))
+		if err := flag.Set("test.run", "^TestServeStories$"); err != nil {
+			panic(err)
+		}
 	}
 	goleak.VerifyTestMain(m)
 }
@@ -90,8 +92,11 @@ func TestShow_AnUpdateIsThePageThatAskedForIt(t *testing.T) {
 	}
 }
 
-// serveStories shows every state in a browser, with the real files: /<story>/ is its base path.
-func serveStories(addr string) error {
+// TestServeStories is the program behind the flag -storybook. It is a test, because only a test can have virtual time.
+func TestServeStories(t *testing.T) {
+	if *storybook == "" {
+		return
+	}
 	mux := http.NewServeMux()
 	var index strings.Builder
 	index.WriteString("<!DOCTYPE html><title>stories</title>")
@@ -102,16 +107,18 @@ func serveStories(addr string) error {
 			Identity: "coordsvc-0", Revision: "4f2a91c", GoVersion: "go1.26", Settings: s.settings,
 			ReadOnly: func(context.Context) bool { return s.readOnly }, BasePath: "/" + st.name,
 		})
-		if err != nil {
-			return err
-		}
+		require.NoError(t, err)
 		mux.Handle("/"+st.name+"/", h)
+		index.WriteString("<p><a href='/" + st.name + st.path + "'>" + st.name + "</a>")
+	}
+	for _, st := range playedStories {
+		mux.Handle("/"+st.name+"/", st.serve(t))
 		index.WriteString("<p><a href='/" + st.name + st.path + "'>" + st.name + "</a>")
 	}
 	mux.HandleFunc("/{$}", func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Type", "text/html; charset=utf-8")
 		_, _ = w.Write([]byte(index.String()))
 	})
-	srv := &http.Server{Addr: addr, Handler: mux, ReadHeaderTimeout: 5 * time.Second}
-	return srv.ListenAndServe()
+	srv := &http.Server{Addr: *storybook, Handler: mux, ReadHeaderTimeout: 5 * time.Second}
+	require.NoError(t, srv.ListenAndServe())
 }

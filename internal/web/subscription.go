@@ -30,9 +30,16 @@ func (p *screen) subscription() []node {
 	}
 	st := stateStatus(&s.Status)
 	why := p.whyNotServed(&s)
-	if s.Placement == nil && s.Serving == 0 && former.Total > 0 && former.Items[0].Resolution == model.ResolvedRetired {
-		st = status(toneNeutral, "Retired")
-		why = nil
+	if s.Placement == nil && s.Serving == 0 && former.Total > 0 {
+		switch last := &former.Items[0]; last.Resolution { //nolint:exhaustive // the others leave it to its workers
+		case model.ResolvedRetired:
+			st = status(toneNeutral, "Retired")
+			why = nil
+		case model.ResolvedDismissed:
+			st = status(toneNeutral, "Dismissed")
+			why = all(name(capitalise(model.DescribeDismissal(last.DismissedBy, last.DismissReason))),
+				subline(p.clock(last.ResolvedAt)))
+		}
 	}
 	owner := ownerOf(&s)
 	detail := views.Detail(

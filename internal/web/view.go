@@ -18,7 +18,7 @@ const (
 	paramStatus, paramFlag, paramSort, paramBy    = "status", "flag", "sort", "by"
 	paramLabel, paramType, paramInstance          = "label", "type", "instance"
 	paramState, paramClaim, paramCause, paramWork = "state", "claim", "cause", "work"
-	paramAssignment                               = "assignment"
+	paramAssignment, paramFleet                   = "assignment", "fleet"
 	paramOrphans, paramShow, paramFrom, paramTo   = "orphans", "show", "from", "to"
 	paramTime, paramRefresh, paramTheme           = "time", "refresh", "theme"
 )
@@ -48,8 +48,9 @@ func parseView(route string, q url.Values) (view, error) {
 			wrong.Fields = append(wrong.Fields, model.FieldError{Pointer: "/" + name, Detail: "must be " + allowed})
 		}
 	}
-	for _, name := range slices.Concat(filterParams(), []string{paramCursor, paramClaims, paramSort, paramBy}) {
-		v = v.set(name, q.Get(name))
+	for _, name := range slices.Concat(filterParams(),
+		[]string{paramCursor, paramClaims, paramFleet, paramSort, paramBy}) {
+		v = v.set(name, pick(name == paramQ, strings.TrimSpace(q.Get(name)), q.Get(name)))
 		if values := v.allowed(name); values != nil {
 			last := len(values) - 1
 			// Old links may have this value.

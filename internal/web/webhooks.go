@@ -234,6 +234,7 @@ func (p *screen) delivery() []node {
 			all(
 				attemptText(&a),
 				dim(durationText(a.Duration)),
+				dim(textf(pick(a.URLNumber == w.URLNumber, "to {}", "to an earlier URL, {}"), a.To)),
 				when(a.RetryAfter > 0, dim(textf("asked to wait {}", durationText(a.RetryAfter)))),
 			),
 			when(a.Status != 0, block("late", name(hint))),
@@ -244,7 +245,7 @@ func (p *screen) delivery() []node {
 	return []node{
 		views.Detail(
 			"delivery",
-			all(d.EventType, subline(textf("to {}", w.URL))),
+			all(d.EventType, subline(textf("for the webhook {}", cmp.Or(w.Name, w.ID)))),
 			block(
 				"state",
 				deliveryBadge(&d),

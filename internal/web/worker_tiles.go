@@ -130,7 +130,7 @@ func (p *screen) tileSection(
 	version := seats[0].Version
 	alike := version != "" && version == seats[len(seats)-1].Version
 	list := p.inSameGroup("/peers", paramLabel, pick(alike, model.VersionLabel+"="+version, ""))
-	title := pick(alike, name(version), textf(pick(seats[0].New, "New workers", "Workers")))
+	title := pick(alike, shortVersion(version), textf(pick(seats[0].New, "New workers", "Workers")))
 	section := views.WorkerSection{
 		Title: all(p.linkTo(list, title), dim(join(", ", counts))),
 		More:  p.linkTo(list, plural(len(seats)-len(shown), "1 more", "{} more")),

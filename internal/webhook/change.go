@@ -3,6 +3,8 @@ package webhook
 import (
 	"cmp"
 	"context"
+	"maps"
+	"net/textproto"
 	"slices"
 	"strings"
 	"time"
@@ -78,13 +80,13 @@ func patch(s *state.State, w *state.Webhook, req *Patch, f *fieldErrors) {
 		w.Groups = checkGroups(s, *req.Groups, w.Groups, f)
 	}
 	if req.Headers != nil {
-		headers := checkHeaders(*req.Headers, f)
+		headers := maps.Clone(*req.Headers)
 		for name, value := range headers {
-			if old, ok := w.Headers[name]; ok && value == redacted {
+			if old, ok := w.Headers[textproto.CanonicalMIMEHeaderKey(name)]; ok && value == redacted {
 				headers[name] = old
 			}
 		}
-		w.Headers = headers
+		w.Headers = checkHeaders(headers, f)
 	}
 	if req.Description != nil {
 		checkDescription(*req.Description, f)

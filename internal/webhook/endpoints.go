@@ -174,6 +174,7 @@ func (e *Webhooks) view(w *state.Webhook) Webhook {
 	s := e.ledger.View()
 	v := Webhook{
 		ID: w.ID, Name: w.Name, Source: w.Source, URL: notify.PublicURL(w), AdminURL: shownURL(w),
+		URLNumber:  w.URLNumber,
 		EventTypes: w.EventTypes, Groups: w.Groups, Headers: redactHeaders(w.Headers),
 		Description: w.Description, Enabled: w.Enabled, DisabledReason: w.DisabledReason, DisabledAt: w.DisabledAt,
 		CreatedAt: w.CreatedAt, UpdatedAt: w.UpdatedAt, Format: string(w.Format),

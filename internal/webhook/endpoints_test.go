@@ -39,6 +39,11 @@ func TestPatch(t *testing.T) {
 	assert.Equal(t, "d", v.Description)
 	assert.Equal(t, types, v.EventTypes)
 	assert.Empty(t, v.Headers)
+	r.await("the attempt", func() bool { return r.webhook(hook.ID).Counts.Delivered == 1 })
+	log, err := r.w.Deliveries(hook.ID, DeliveriesRequest{})
+	require.NoError(t, err)
+	assert.Equal(t, before.URL+"/[redacted]", log.Items[0].LastAttempt().To)
+	assert.NotEqual(t, v.URLNumber, log.Items[0].LastAttempt().URLNumber)
 	bad := []string{"nope"}
 	_, err = r.w.Patch(t.Context(), hook.ID, Patch{EventTypes: &bad})
 	assert.Equal(t, []string{"/event_types/0"}, pointers(err))

@@ -218,7 +218,7 @@ func TestPagerDuty_ResolvesWhenItIsEnabledAgain(t *testing.T) {
 func TestWithoutSecrets(t *testing.T) {
 	t.Parallel()
 	w := &state.Webhook{Format: state.FormatSlack, URL: "https://hooks.example.com/services/T1/abcdefghijklmnopqrstuvwx"}
-	assert.Equal(t, "Cannot POST /services/T1/[redacted]", withoutSecrets(w, "Cannot POST /services/T1/abcdefghijk"))
+	assert.Equal(t, "Cannot POST [redacted]", withoutSecrets(w, "Cannot POST /services/T1/abcdefghijk"))
 	assert.Equal(t, "no_service", withoutSecrets(w, "no_service"))
 }
 

@@ -222,6 +222,10 @@ func (e *Webhooks) attempt(ctx context.Context, w *state.Webhook, t *sendStep) a
 	if err != nil {
 		return end // the attempt was interrupted, and does not count
 	}
+	if len(c.bodies) > 0 {
+		a.To = notify.PublicURL(w)
+		a.URLNumber = w.URLNumber
+	}
 	a.Early = t.reason != scheduled
 	a.Rejected = !v.success && isRejection(&a, t.othersWorked)
 	a.TimedOut = v.outcome == OutcomeTimeout

@@ -79,6 +79,8 @@ func (a urlChecker) checkURL(ctx context.Context, raw string, f *fieldErrors) {
 		f.add(pointer, "has no host")
 	case !validPort(u):
 		f.add(pointer, "has a port outside 1 to 65535")
+	case isRedacted(u):
+		f.add(pointer, "has a part that was hidden from you; give the whole URL, with its key or password")
 	case u.Fragment != "":
 		f.add(pointer, "has a fragment, which would not be sent")
 	default:
@@ -86,6 +88,13 @@ func (a urlChecker) checkURL(ctx context.Context, raw string, f *fieldErrors) {
 			f.add(pointer, "%s", err.Error())
 		}
 	}
+}
+
+// isRedacted reports whether a URL was copied from a response, which hides its secrets.
+func isRedacted(u *url.URL) bool {
+	password, _ := u.User.Password()
+	query, _ := url.QueryUnescape(u.RawQuery)
+	return password == "xxxxx" || strings.Contains(u.Path+"?"+query, redacted) // url.URL.Redacted writes the former
 }
 
 func validPort(u *url.URL) bool {
@@ -163,6 +172,8 @@ func checkHeaders(headers map[string]string, f *fieldErrors) map[string]string {
 			f.add(pointer, "is set by the service and cannot be chosen")
 		case twice:
 			f.add(pointer, "appears twice")
+		case strings.Contains(value, redacted):
+			f.add(pointer, "has a value that was hidden from you; give the whole value")
 		case len(value) > maxHeaderBytes:
 			f.add(pointer, "has %d bytes, at most %d are allowed", len(value), maxHeaderBytes)
 		case !httpguts.ValidHeaderFieldValue(value) || !utf8.ValidString(value):

@@ -58,7 +58,14 @@ func TestCreate_RefusesInvalidRegistrations(t *testing.T) {
 		req  Registration
 		want []string
 	}{
-		"no url":              {Registration{}, []string{"/url"}},
+		"no url":            {Registration{}, []string{"/url"}},
+		"a hidden path":     {Registration{URL: "http://good.internal/%5Bredacted%5D"}, []string{"/url"}},
+		"a hidden query":    {Registration{URL: "http://good.internal/hook?[redacted]"}, []string{"/url"}},
+		"a hidden password": {Registration{URL: "http://ann:xxxxx@good.internal/hook"}, []string{"/url"}},
+		"a hidden header": {
+			Registration{URL: "http://good.internal", Headers: map[string]string{"X-A": "[redacted]"}},
+			[]string{"/headers/X-A"},
+		},
 		"relative url":        {Registration{URL: "/hook"}, []string{"/url"}},
 		"another scheme":      {Registration{URL: "ftp://h/x"}, []string{"/url"}},
 		"a file":              {Registration{URL: "file:///etc/passwd"}, []string{"/url"}},

@@ -71,6 +71,8 @@ type Webhook struct {
 	// URL has only the host. AdminURL is for those who may edit the webhook, and lacks only the password. With a
 	// Format, it too has only the host.
 	URL, AdminURL, Format string
+	// URLNumber counts the changes of the URL.
+	URLNumber int
 	// Template may hold a secret, so only an admin may see it.
 	Template    string
 	RemindEvery time.Duration

@@ -15,6 +15,7 @@
   const THROTTLE = 1000; // between two fetches
   const POLL = 10000; // without a stream, and for what changes with time alone
   const SPOKEN = 10000; // between two summaries for screen readers
+  const UNREACHABLE = "The service cannot be reached. Reload to see whether anything was done.";
 
   const byId = (id) => document.getElementById(id);
   const page = () => byId("page");
@@ -227,7 +228,7 @@
   byId("refused").addEventListener("click", () => showRefusal(""));
 
   document.addEventListener("htmx:sendError", () => {
-    showRefusal("The service cannot be reached. Reload to see whether anything was done.");
+    showRefusal(UNREACHABLE);
     if (!paused()) lose("Connection lost", serverNow());
   });
 
@@ -249,14 +250,14 @@
     renderConn();
   }
 
-  // A link inside the page has led somewhere else: the mode may have changed, and on a phone the list is further down.
+  // A link inside the page has led somewhere else: the mode may have changed, and a tile's list may be further down.
   function follow(e) {
     if (paused()) disconnect();
     else connect();
     const from = e.detail.requestConfig && e.detail.requestConfig.elt;
-    if (from && from.classList && from.classList.contains("tile") && matchMedia("(max-width: 860px)").matches) {
+    if (from && from.classList && from.classList.contains("tile")) {
       const list = byId("part-peers");
-      if (list) list.scrollIntoView();
+      if (list && list.getBoundingClientRect().top > innerHeight * 0.75) list.scrollIntoView();
     }
   }
 
@@ -349,6 +350,7 @@
     if (lost && !unanswered) {
       lost = false;
       byId("lost").hidden = true;
+      if (byId("refused").textContent === UNREACHABLE) showRefusal("");
       if (stream.waiting) stream.seek(0); // its own next try may be 20 s away
       invalidate();
     }

@@ -1869,6 +1869,9 @@ type Orphan struct {
 	// DismissReason The reason that the operator gave.
 	DismissReason *string `json:"dismiss_reason"`
 
+	// DismissedBy The name of the operator who dismissed it, if the service has tokens.
+	DismissedBy *string `json:"dismissed_by,omitempty"`
+
 	// Episode The number of this absence of the worker. All its orphans share it.
 	Episode int64  `json:"episode"`
 	Group   string `json:"group"`

@@ -53,6 +53,8 @@ type Group struct {
 	Tally          state.Tally
 	Problems       []Problem
 	Late           LateSteps
+	// StandIn is a phrase about a replacement that has work, or "".
+	StandIn string
 }
 
 // Running counts the subscriptions that work, without those that are handing over or idle.
@@ -65,6 +67,9 @@ func OfGroup(s *state.State, now time.Time, group string) Group {
 	g := Group{Problems: problemsOf(s, now, group), Late: lateStepsOf(s, now, group), Tally: s.Tally(group)}
 	g.Working = g.Tally.Working()
 	g.Total = g.Tally.Total()
+	if p := s.Peers.AnyReplacement(group); p != nil {
+		g.StandIn = shortName(p.ID) + " stands in for " + shortName(cmp.Or(p.Replacement.For, "a lost worker"))
+	}
 	if len(g.Problems) > 0 {
 		g.applyProblems(hasLostItsWorkers(s, group) || s.Crashes.Of(group, state.AnyWork).IsLoop() ||
 			s.Staffings.Of(group).Missing > 0 && s.Staff(group) == 0)
@@ -80,8 +85,8 @@ func OfGroup(s *state.State, now time.Time, group string) Group {
 		g.Level = Fine
 		g.Reason = describeFine(&g, g.Tally[state.RowPaused])
 	}
-	if p := s.Peers.AnyReplacement(group); p != nil {
-		g.Reason += "; " + shortName(p.ID) + " stands in for " + shortName(cmp.Or(p.Replacement.For, "a lost worker"))
+	if g.StandIn != "" {
+		g.Reason += "; " + g.StandIn
 	}
 	return g
 }

@@ -69,6 +69,7 @@ func DismissOrphan(d *state.Draft, name, id, reason string) error {
 			return false
 		}
 		o.Reason = reason
+		o.By = d.Actor
 		return true
 	})
 	if !found {

@@ -134,7 +134,7 @@ type Hidden struct{ Name, Value string }
 type Field struct {
 	Name, Label, Hint, Value, Max, Placeholder string
 	Choices                                    []Choice
-	Required, Checkbox                         bool
+	Required, Checkbox, Multiline              bool
 }
 
 // Choice is one option of a select.
