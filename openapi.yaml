@@ -3330,6 +3330,10 @@ paths:
       description: This lists the same groups as `GET /v1/summary`, sorted by name and in pages.
       parameters:
         - {$ref: '#/components/parameters/GroupFilter'}
+        - name: with_rollouts
+          in: query
+          description: If true, each group has its `rollouts`.
+          schema: {type: boolean}
         - {$ref: '#/components/parameters/Limit'}
         - {$ref: '#/components/parameters/Cursor'}
       responses:
@@ -6717,6 +6721,10 @@ components:
       properties:
         group: {type: string, description: 'The group''s name.'}
         peers: {$ref: '#/components/schemas/PeerCounts'}
+        rollouts:
+          type: array
+          description: The newest first. Present only if the request has `with_rollouts`.
+          items: {$ref: '#/components/schemas/RolloutRecord'}
         open_orphans: {type: integer, minimum: 0, description: 'Open and held orphans.'}
         conflicts: {type: integer, minimum: 0, description: 'Subscriptions that more than one healthy worker reports.'}
         heartbeat_timeout_seconds: {type: number, format: double, description: 'A worker turns stale after this time without a heartbeat.'}

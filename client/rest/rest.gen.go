@@ -1419,6 +1419,9 @@ type GroupSummary struct {
 	OpenOrphans int        `json:"open_orphans"`
 	Peers       PeerCounts `json:"peers"`
 
+	// Rollouts The newest first. Present only if the request has `with_rollouts`.
+	Rollouts *[]RolloutRecord `json:"rollouts,omitempty"`
+
 	// SharedSubscriptions Whether several workers may report one subscription without a conflict.
 	SharedSubscriptions bool            `json:"shared_subscriptions"`
 	Subscriptions       *WorkloadCounts `json:"subscriptions,omitempty"`
@@ -3672,6 +3675,9 @@ type ListEventsParamsOrder string
 type ListGroupsParams struct {
 	// Group Only this group; all groups when absent.
 	Group *GroupFilter `form:"group,omitempty" json:"group,omitempty"`
+
+	// WithRollouts If true, each group has its `rollouts`.
+	WithRollouts *bool `form:"with_rollouts,omitempty" json:"with_rollouts,omitempty"`
 
 	// Limit The most records in a page.
 	Limit *Limit `form:"limit,omitempty" json:"limit,omitempty"`
@@ -9726,6 +9732,18 @@ func NewListGroupsRequest(server string, params *ListGroupsParams) (*http.Reques
 		if params.Group != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "group", *params.Group, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.WithRollouts != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "with_rollouts", *params.WithRollouts, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
 				return nil, err
 			} else {
 				for _, qp := range strings.Split(queryFrag, "&") {

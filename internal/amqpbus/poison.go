@@ -73,8 +73,8 @@ func (b *Bus) publishDeadLetter(ctx context.Context, letter deadLetter) error {
 		return err
 	}
 	b.Counts.Poison.Add(1)
-	b.options.Logger.Warn("a message went to the dead-letter queue", "queue", b.deadLetterQueue(),
-		"exchange", d.Exchange, "routing_key", d.RoutingKey, "reason", reason)
+	b.LogRefusal("a message went to the dead-letter queue", letter.reason, "queue", b.deadLetterQueue(),
+		"exchange", d.Exchange, "routing_key", d.RoutingKey)
 	return nil
 }
 
@@ -102,6 +102,6 @@ func keptHeaders(all amqp.Table) amqp.Table {
 // dropPoison counts and logs a rejected message that could not be dead-lettered.
 func (b *Bus) dropPoison(d *amqp.Delivery, reason, why error) {
 	b.Counts.PoisonLost.Add(1)
-	b.options.Logger.Warn("an unreadable message is lost: the dead-letter queue refused it", "exchange", d.Exchange, "routing_key", d.RoutingKey,
-		"reason", reason, "not_kept_because", why)
+	b.LogRefusal("an unreadable message is lost: the dead-letter queue refused it", reason, "exchange", d.Exchange,
+		"routing_key", d.RoutingKey, "not_kept_because", why)
 }

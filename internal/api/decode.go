@@ -2,6 +2,7 @@ package api
 
 import (
 	"fmt"
+	"net/http"
 
 	"github.com/go-json-experiment/json/jsontext"
 
@@ -16,44 +17,61 @@ type batchItem struct {
 	err error
 }
 
-// batchItems decodes heartbeats up to a limit, and counts the rest.
-type batchItems struct {
+// batchTexts keeps the JSON of heartbeats up to a limit, and counts the rest.
+type batchTexts struct {
 	limit, count int
-	items        []batchItem
+	texts        []jsontext.Value
 }
 
 // UnmarshalJSONFrom implements json.UnmarshalerFrom.
-func (b *batchItems) UnmarshalJSONFrom(dec *jsontext.Decoder) error {
+func (b *batchTexts) UnmarshalJSONFrom(dec *jsontext.Decoder) error {
 	if err := wire.Expect(dec, '[', "an array of heartbeats"); err != nil {
 		return err
 	}
 	b.count = 0
-	b.items = []batchItem{}
+	b.texts = []jsontext.Value{}
 	return wire.ForEachElement(dec, func() error {
 		text, err := dec.ReadValue()
 		b.count++
 		if err == nil && b.count <= b.limit {
-			var hb model.Heartbeat
-			wrong := wire.DecodeHeartbeat(text, &hb)
-			b.items = append(b.items, batchItem{hb, wrong})
+			b.texts = append(b.texts, text.Clone())
 		}
 		return err
 	})
 }
 
-func decodeBatch(data []byte, limit int) ([]batchItem, error) {
-	list := &batchItems{limit: limit}
+func splitBatch(data []byte, limit int) ([]jsontext.Value, error) {
+	list := &batchTexts{limit: limit}
 	err := wire.Unmarshal(data, &struct {
-		Heartbeats *batchItems `json:"heartbeats"`
+		Heartbeats *batchTexts `json:"heartbeats"`
 	}{list})
 	switch {
 	case err != nil:
 		return nil, err
-	case list.items == nil:
+	case list.texts == nil:
 		return nil, model.Invalid("/heartbeats", "is required")
 	case list.count > limit:
 		return nil, model.Invalid("/heartbeats",
 			fmt.Sprintf("has %d heartbeats; a batch may have %d", list.count, limit))
 	}
-	return list.items, nil
+	return list.texts, nil
+}
+
+// decodePortion decodes the first heartbeats, up to maxBody bytes together. A whole batch could take too much memory.
+func decodePortion(texts []jsontext.Value, maxBody int64) (items []batchItem) {
+	room := maxBody
+	for _, text := range texts {
+		room -= int64(len(text))
+		if room < 0 && len(items) > 0 {
+			break
+		}
+		var item batchItem
+		if room < 0 {
+			item.err = &http.MaxBytesError{Limit: maxBody}
+		} else {
+			item.err = wire.DecodeHeartbeat(text, &item.hb)
+		}
+		items = append(items, item)
+	}
+	return items
 }

@@ -2,14 +2,31 @@ package api
 
 import (
 	"math"
+	"net/http"
+	"strings"
 	"testing"
 
+	"github.com/go-json-experiment/json/jsontext"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/model/wire"
 )
+
+func decodeBatch(data []byte, limit int) ([]batchItem, error) {
+	texts, err := splitBatch(data, limit)
+	return decodePortion(texts, 1<<20), err
+}
+
+func TestDecodePortion_AppliesTheLimitOfOneBody(t *testing.T) {
+	t.Parallel()
+	small, large := jsontext.Value(`{"instance_id":"a"}`), jsontext.Value(`{"instance_id":"`+strings.Repeat("a", 40)+`"}`)
+	assert.Len(t, decodePortion([]jsontext.Value{small, small, small}, 40), 2)
+	items := decodePortion([]jsontext.Value{large, small}, 40)
+	require.Len(t, items, 1)
+	assert.Equal(t, &http.MaxBytesError{Limit: 40}, items[0].err)
+}
 
 func TestDecodeBatch_ErrorHasTheHeartbeatsIndex(t *testing.T) {
 	t.Parallel()

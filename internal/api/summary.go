@@ -39,9 +39,15 @@ func (h *handlers) ListGroups(
 	list, err := h.readerOf(ctx).Groups(query.GroupQuery{
 		Group: wire.Value(r.Params.Group), Page: page(r.Params.Limit, r.Params.Cursor),
 	})
-	return apigen.ListGroups200JSONResponse{
-		Items: mapSlice(list.Items, groupSummary), NextCursor: orNull(list.NextCursor), Total: list.Total,
-	}, err
+	items := mapSlice(list.Items, func(g query.GroupSummary) apigen.GroupSummary {
+		out := groupSummary(g)
+		if wire.Value(r.Params.WithRollouts) {
+			records, _ := h.reader.Rollouts(g.Group) // a group that has just ended has none
+			out.Rollouts = new(mapSlice(records, rolloutRecord))
+		}
+		return out
+	})
+	return apigen.ListGroups200JSONResponse{Items: items, NextCursor: orNull(list.NextCursor), Total: list.Total}, err
 }
 
 func replica(r model.ReplicaView) apigen.Replica {

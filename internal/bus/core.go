@@ -12,6 +12,7 @@ import (
 	"golang.org/x/time/rate"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/model/spelling"
 	"github.com/coordsvc/coordsvc/internal/ports"
 )
 
@@ -74,7 +75,7 @@ type Core struct {
 	heartbeats chan *Message
 	running    atomic.Bool
 	// These limit warnings that every message could cause.
-	ignoredWarnings, heldWarnings rate.Sometimes
+	ignoredWarnings, heldWarnings, refusals rate.Sometimes
 
 	mu     sync.Mutex
 	health model.PartHealth
@@ -86,12 +87,26 @@ func NewCore(o Options, b Broker) *Core {
 		options: o, broker: b, run: o.Identity + " " + rand.Text(), groups: map[string]string{},
 		heartbeats:      make(chan *Message, o.MaxHeartbeats),
 		ignoredWarnings: rate.Sometimes{Interval: time.Minute}, heldWarnings: rate.Sometimes{Interval: time.Minute},
-		health: model.PartHealth{Name: "bus", Kind: b.Kind, Reason: ErrNotYet.Error(), Since: o.Now()},
+		refusals: rate.Sometimes{First: 10, Interval: time.Second},
+		health:   model.PartHealth{Name: "bus", Kind: b.Kind, Reason: ErrNotYet.Error(), Since: o.Now()},
 	}
 	for _, binding := range o.Bindings {
 		c.groups[binding.Source] = binding.Group
 	}
 	return c
+}
+
+// LogRefusal warns of a refused message. After the first few, it logs at most one a second, because a worker repeats its
+// mistake. It shortens the reason, which may quote the message, unless that has the stack of a panic.
+func (c *Core) LogRefusal(message string, reason error, attrs ...any) {
+	const longestReason = 500
+	c.refusals.Do(func() {
+		text := reason.Error()
+		if !errors.Is(reason, errPanicked) {
+			text = spelling.Shorten(text, longestReason)
+		}
+		c.options.Logger.Warn(message, append(attrs, "reason", text)...) //nolint:sloglint // the callers' are constant
+	})
 }
 
 // RunExclusive calls run with the Outages to which it reports the connection's state. It returns an error if another

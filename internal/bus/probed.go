@@ -9,7 +9,6 @@ import (
 
 	"go.opentelemetry.io/otel/attribute"
 	semconv "go.opentelemetry.io/otel/semconv/v1.43.0"
-	"golang.org/x/time/rate"
 
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/transport/endpoint"
@@ -30,8 +29,6 @@ type ProbedBus struct {
 	// durableSources lists the streams or topics that may have shutdown notifications, and so are read from a stored
 	// position.
 	durableSources []string
-	// eachSecond limits the warnings about invalid messages.
-	eachSecond rate.Sometimes
 
 	mu sync.Mutex
 	// conn is nil during an outage, and lost is its cause.
@@ -51,7 +48,7 @@ func NewProbedBus(o Options, kind string, broker *endpoint.URL, dial Dial) (*Pro
 	}
 	b := &ProbedBus{
 		dial: dial, durableSources: append(o.BoundSources(), o.Name(model.TopicShutdown)), lost: ErrNotYet,
-		eachSecond: rate.Sometimes{First: 10, Interval: time.Second}, unread: map[string]error{},
+		unread: map[string]error{},
 	}
 	b.Core = NewCore(o, Broker{
 		Kind: kind, Address: broker.String(), SourceOf: o.Name, CanSend: b.canSend, Send: b.send,
@@ -149,9 +146,7 @@ func (b *ProbedBus) logInvalid(m *Message, reason error) {
 	} else {
 		b.Counts.Poison.Add(1)
 	}
-	b.eachSecond.Do(func() {
-		b.options.Logger.Warn("a message was refused", "source", m.Source, "position", m.Position, "reason", reason)
-	})
+	b.LogRefusal("a message was refused", reason, "source", m.Source, "position", m.Position)
 }
 
 func (b *ProbedBus) setConn(conn Conn, lost error) {

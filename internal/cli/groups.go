@@ -3,7 +3,7 @@ package cli
 import (
 	"cmp"
 	"context"
-	"fmt"
+	"errors"
 	"net/url"
 	"slices"
 	"strconv"
@@ -145,19 +145,19 @@ func rolloutsCommand(s *streams) *cobra.Command {
 }
 
 func fetchRollouts(ctx context.Context, client *clientFlags, names []string) ([]groupRollout, error) {
-	groups, err := fetchGroups(ctx, client, names)
+	groups, err := getAllOf[rest.GroupSummary](ctx, client, "/v1/groups", url.Values{"with_rollouts": {"true"}}, names)
 	if err != nil {
 		return nil, err
 	}
+	client.warnOfUnknownGroups(ctx, names...)
 	all := []groupRollout{}
 	for i := range groups {
-		group := groups[i].value.Group
-		history, err := get[rest.RolloutHistory](ctx, client, workloadPath(group)+"/rollouts")
-		if err != nil && !notFound(err) { // a group may have ended since it was listed
-			return nil, fmt.Errorf("the rollouts of %q: %w", group, err)
+		g := &groups[i].value
+		if g.Rollouts == nil {
+			return nil, errors.New("the service is older than this command; upgrade the service first")
 		}
-		for _, r := range history.Rollouts {
-			all = append(all, groupRollout{group, r})
+		for _, r := range *g.Rollouts {
+			all = append(all, groupRollout{g.Group, r})
 		}
 	}
 	slices.SortStableFunc(all, func(a, b groupRollout) int { return b.BeganAt.Compare(a.BeganAt) })

@@ -16,11 +16,17 @@ import (
 const pollEvery = 500 * time.Millisecond
 
 // pendingError says what a command is still waiting for.
-type pendingError struct{ progress string }
+type pendingError struct {
+	progress string
+	// pause is added to pollEvery before the next poll.
+	pause time.Duration
+}
 
 func (e *pendingError) Error() string { return e.progress }
 
-func pending(format string, args ...any) error { return &pendingError{fmt.Sprintf(format, args...)} }
+func pending(format string, args ...any) error {
+	return &pendingError{progress: fmt.Sprintf(format, args...)}
+}
 
 // effectWait has the flags that make a command wait for the effect of its request.
 type effectWait struct {
@@ -51,12 +57,13 @@ func await(ctx context.Context, client *clientFlags, limit time.Duration, look f
 	ranOut := errors.New("the time ran out")
 	ctx, cancel := context.WithTimeoutCause(ctx, limit, ranOut)
 	defer cancel()
-	ticker := time.NewTicker(pollEvery)
-	defer ticker.Stop()
 	progress := "the service has not answered"
 	for {
 		err := look(ctx)
-		if _, goesOn := errors.AsType[*pendingError](err); !goesOn && !isOutage(err) {
+		pause := pollEvery
+		if unfinished, goesOn := errors.AsType[*pendingError](err); goesOn {
+			pause += unfinished.pause
+		} else if !isOutage(err) {
 			return err
 		}
 		if ctx.Err() == nil && err.Error() != progress {
@@ -66,7 +73,7 @@ func await(ctx context.Context, client *clientFlags, limit time.Duration, look f
 			}
 		}
 		select {
-		case <-ticker.C:
+		case <-time.After(pause):
 		case <-ctx.Done():
 			if errors.Is(context.Cause(ctx), ranOut) {
 				return &exitError{exitWaitEnded, fmt.Errorf("gave up after %s: %s", limit, progress)}

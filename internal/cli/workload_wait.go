@@ -39,7 +39,7 @@ as soon as that version is failing, and with 5 if the wait times out.`,
 				w.client.timeout = min(limit, callTimeout)
 			}
 			w.client.warnOfUnknownGroups(cmd.Context(), w.group)
-			err := await(cmd.Context(), w.client, limit, w.look)
+			err := await(cmd.Context(), w.client, limit, w.poll)
 			if exitCode(err) == exitWaitEnded && w.isPartial() {
 				err = fmt.Errorf("%w\nA group is one deployment. If you deploy only a part of %s, give that part a "+
 					"group of its own", err, w.group)
@@ -72,6 +72,20 @@ type rolloutWait struct {
 	// hasWaited is true once a poll has found the rollout unfinished.
 	hasWaited bool
 	last      decoded[rest.Rollout]
+}
+
+// poll looks less often at a large group, because the service reads all of its workers and subscriptions each time.
+func (w *rolloutWait) poll(ctx context.Context) error {
+	const perRecord, longestPause = 150 * time.Microsecond, 4500 * time.Millisecond
+	err := w.look(ctx)
+	if unfinished, is := errors.AsType[*pendingError](err); is {
+		records := w.last.value.Counts.Declared
+		for i := range w.last.value.Versions {
+			records += w.last.value.Versions[i].Workers
+		}
+		unfinished.pause = min(time.Duration(records)*perRecord, longestPause)
+	}
+	return err
 }
 
 func (w *rolloutWait) look(ctx context.Context) error {

@@ -209,3 +209,16 @@ func TestAnyPlacement_ASupervisorsNotificationDoesNotPardonACrash(t *testing.T) 
 		assert.Equal(c.t, []string{"second 1:00 1:09 crashed"}, c.runs("c"))
 	})
 }
+
+func TestAnyPlacement_ARunningSubscriptionIsThereSinceItsStart(t *testing.T) {
+	withChoosers(t, func(c *choosers) {
+		began := time.Now()
+		c.start("old", "v1", "b", "a", "ab")
+		c.live(20)
+		for sub, want := range map[string]time.Time{"ab": began, "b": began.Add(-time.Minute)} {
+			p, _, err := c.Reader().AnyPlacement(model.SubscriptionKey{Group: "g", Subscription: sub})
+			require.NoError(t, err)
+			assert.WithinDuration(t, want, p.Since, 0, sub)
+		}
+	})
+}

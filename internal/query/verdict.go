@@ -50,7 +50,7 @@ func (rd *Reader) JudgeRollout(group, version string) (RolloutReport, error) {
 	now := rd.now()
 	report := rd.baseReport(v, group, version, now)
 	if report.Watched {
-		handovers := peers.HandoversSince(v, group, report.began(now), now)
+		handovers := rd.handoversOf(v, group, &report)
 		report.LongestGap = state.LongestGap(handovers.Gaps)
 		report.LongestOverlap = handovers.LongestOverlap
 	}
@@ -77,6 +77,15 @@ func (rd *Reader) JudgeRollout(group, version string) (RolloutReport, error) {
 		report.Versions[i].BadRuns = counts[report.Versions[i].Name]
 	}
 	return report, nil
+}
+
+// handoversOf may return figures that are a few seconds old while the judged version is still rolling out.
+func (rd *Reader) handoversOf(v *state.State, group string, report *RolloutReport) peers.Handovers {
+	r := v.WatchedRollouts.Current(group)
+	if r != nil && r.Version == report.judged().Name && report.Verdict == model.VerdictProgressing {
+		return rd.gaps.get(v, r, report.Now)
+	}
+	return peers.HandoversSince(v, group, report.began(report.Now), report.Now)
 }
 
 func (r *RolloutReport) countStep(x *state.Placement, step *state.Step) {

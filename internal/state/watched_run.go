@@ -121,17 +121,35 @@ func (p *Peer) OpenRuns() RunSet {
 	if !slices.IsSorted(subs) {
 		subs = slices.Sorted(slices.Values(subs))
 	}
-	starts := p.RunStarts
-	if started := model.Later(p.FirstSeen, p.StartedAt); starts.First.Before(p.FirstSeen) ||
-		// An older release wrote the record, and did not update RunStarts.
-		len(p.Earlier) > 0 && starts.First.Before(p.StartedAt) {
-		starts = RunStarts{First: started.UTC()}
-	}
 	return RunSet{
 		OfReplacement: p.IsReplacement(),
 		Process:       model.Process{ID: p.ID, Incarnation: p.Incarnation}, Group: p.Group, Version: p.Version(),
-		Subscriptions: subs, Starts: starts,
+		Subscriptions: subs, Starts: p.runStarts(),
 	}
+}
+
+func (p *Peer) runStarts() RunStarts {
+	if first := p.RunStarts.First; first.Before(p.FirstSeen) ||
+		// An older release wrote the record, and did not update RunStarts.
+		len(p.Earlier) > 0 && first.Before(p.StartedAt) {
+		return RunStarts{First: model.Later(p.FirstSeen, p.StartedAt).UTC()}
+	}
+	return p.RunStarts
+}
+
+// RunStartOf returns when a watched worker began to run one of the subscriptions that it serves.
+func (p *Peer) RunStartOf(sub string) time.Time {
+	starts := p.runStarts()
+	if len(starts.Later) == 0 {
+		return starts.First
+	}
+	position := 0
+	for _, other := range p.Serves {
+		if other < sub {
+			position++
+		}
+	}
+	return starts.at(position)
 }
 
 // RecordRunSet adds ended runs to the history.

@@ -50,8 +50,9 @@ func (f *form) webhookFields(w *webhook.Webhook) []views.Field {
 	}
 	switch state.Format(w.Format) { //nolint:exhaustive // the others have no field of their own
 	case state.FormatPagerDuty:
-		fields = append(fields,
-			views.Field{Name: paramRoutingKey, Label: "Routing key", Hint: "Leave it empty to keep the key.", Max: "255"})
+		fields = append(fields, views.Field{
+			Name: paramRoutingKey, Label: "Routing key", Hint: "Leave it empty to keep the key.", Max: "255",
+		})
 	case state.FormatTemplate:
 		fields = append(fields, views.Field{
 			Name: paramTemplate, Label: "Template", Value: w.Template, Required: true, Max: "8192", Multiline: true,
@@ -75,7 +76,7 @@ func (f *form) webhookFields(w *webhook.Webhook) []views.Field {
 	return append(fields,
 		views.Field{Name: paramHeaderName, Label: "Name of a new header", Placeholder: "Authorization", Max: "255"},
 		views.Field{Name: paramHeaderValue, Label: "Its value", Max: "8192"},
-		views.Field{Name: paramName, Label: "Name", Value: w.Name, Hint: "Optional; for commands and files.", Max: "255"},
+		views.Field{Name: paramName, Label: "Name", Value: w.Name, Hint: "For commands and files", Max: "255"},
 		views.Field{Name: paramDescription, Label: "Description", Value: w.Description, Max: "1024"})
 }
 

@@ -81,7 +81,8 @@ func groupTotals(b *query.Board) node {
 		room += roomOf(&b.WorkerTiles[i])
 	}
 	running := textf("{} of {} running on {}", b.Health.Running(),
-		countNoun(b.Health.Total, "subscription", "subscriptions"), countNoun(countActive(b.WorkerTiles), "worker", "workers"))
+		countNoun(b.Health.Total, "subscription", "subscriptions"),
+		countNoun(countActive(b.WorkerTiles), "worker", "workers"))
 	return join(" · ", nodes(
 		pick(hasOnlyJobs(b), plural(b.Jobs.Total, "1 job", "{} jobs"), running),
 		when(b.Health.Tally[state.RowIdle] > 0, textf("{} idle", b.Health.Tally[state.RowIdle])),

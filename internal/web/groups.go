@@ -12,7 +12,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
 
-// groupsListed returns the summarised groups of the view. A token that is limited to some groups always gets all of those.
+// groupsListed returns the summarised groups of the view. A token that is limited to some groups always gets all
+// of those.
 func (p *screen) groupsListed() []query.GroupSummary {
 	return pick(p.reader.isLimited(), p.sum.Groups, p.groups())
 }

@@ -43,7 +43,7 @@ var playedStories = []playedStory{
 		delete(d.running, "worker-1")
 		d.passes(20 * time.Second)
 		lost.InstanceID, lost.Replacement, lost.Labels = "replacement-k3x9q2mf", true, nil
-		d.must(d.Replace(d.t.Context(), model.PeerKey{Group: "reports", InstanceID: lost.InstanceID}, lost.Subscriptions))
+		d.must(d.Replace(d.t.Context(), lost.Key(), lost.Subscriptions))
 		d.running[lost.InstanceID] = lost
 		d.passes(time.Minute)
 	}, []string{"replacement-k3x9q2mf stands in for worker-1"}},
@@ -100,7 +100,8 @@ func (d *day) exits(id string, intent model.Intent) {
 func (d *day) runsJob(job string, intent model.Intent) {
 	id := "cron-" + time.Now().Format("0405")
 	d.running[id] = model.Heartbeat{
-		Group: "jobs", InstanceID: id, Subscriptions: []string{job}, HasSubscriptions: true, NextRunWithin: 25 * time.Hour,
+		Group: "jobs", InstanceID: id, Subscriptions: []string{job}, HasSubscriptions: true,
+		NextRunWithin: 25 * time.Hour,
 	}
 	d.passes(20 * time.Second)
 	d.exits(id, intent)

@@ -18,7 +18,7 @@ func TestWithoutSecrets_HidesASecretInWhateverFormAndNothingElse(t *testing.T) {
 		},
 		Template: `{"topic": "tenant-7f3k9", "message": "{{text}}"}`,
 	}
-	for response, want := range map[string]string{
+	for response, want := range map[string]string{ //nolint:gosec // as above
 		"wrong key a1b2c3d4e5":                             "wrong key [redacted]",
 		"message for tenant-7f3k9":                         "message for [redacted]",
 		"bad Zq/8Lw/0pRt5Xy2v":                             "bad [redacted]",

@@ -61,7 +61,7 @@ func TestCreate_RefusesInvalidRegistrations(t *testing.T) {
 		"no url":            {Registration{}, []string{"/url"}},
 		"a hidden path":     {Registration{URL: "http://good.internal/%5Bredacted%5D"}, []string{"/url"}},
 		"a hidden query":    {Registration{URL: "http://good.internal/hook?[redacted]"}, []string{"/url"}},
-		"a hidden password": {Registration{URL: "http://ann:xxxxx@good.internal/hook"}, []string{"/url"}},
+		"a hidden password": {Registration{URL: "http://ann:xxxxx@good.internal"}, []string{"/url"}}, //nolint:gosec // none
 		"a hidden header": {
 			Registration{URL: "http://good.internal", Headers: map[string]string{"X-A": "[redacted]"}},
 			[]string{"/headers/X-A"},

@@ -13,7 +13,7 @@ var gateMistakes = []mistake{
 	{"a new leader times no lease", "monitor/monitor.go", "m.Leases.Start(name, e.TTL)", "_ = name"},
 	{"a pause of the leader makes closed connections crashes", "monitor/monitor.go", "m.disconnects.Reset() //", "//"},
 	{"a field is read from its neighbour", "model/settings_table.go", "&w.ReportWithin", "&w.ReturnWithin"},
-	{"the fast reply omits what is lost", "api/heartbeat_reply.go", " + len(reply.Lost)", ""},
+	{"the reply omits an empty list", "api/heartbeat_reply.go", "LegacySemantics(true)", "LegacySemantics(false)"},
 	{
 		"a write in doubt counts as not done", "ledger/ledger.go",
 		"another leader took over.\n", "another leader took confirmClaimEnded.\nif err != nil {\nreturn true, err\n}\n",

@@ -1419,6 +1419,9 @@ type GroupSummary struct {
 	OpenOrphans int        `json:"open_orphans"`
 	Peers       PeerCounts `json:"peers"`
 
+	// Rollouts The newest first. Present only if the request has `with_rollouts`.
+	Rollouts *[]RolloutRecord `json:"rollouts,omitempty"`
+
 	// SharedSubscriptions Whether several workers may report one subscription without a conflict.
 	SharedSubscriptions bool            `json:"shared_subscriptions"`
 	Subscriptions       *WorkloadCounts `json:"subscriptions,omitempty"`
@@ -3682,6 +3685,9 @@ type ListGroupsParams struct {
 	// Group Only this group; all groups when absent.
 	Group *GroupFilter `form:"group,omitempty" json:"group,omitempty"`
 
+	// WithRollouts If true, each group has its `rollouts`.
+	WithRollouts *bool `form:"with_rollouts,omitempty" json:"with_rollouts,omitempty"`
+
 	// Limit The most records in a page.
 	Limit *Limit `form:"limit,omitempty" json:"limit,omitempty"`
 
@@ -5060,6 +5066,13 @@ func (w *ServerInterfaceWrapper) ListGroups(ctx echo.Context) error {
 	err = runtime.BindQueryParameterWithOptions("form", true, false, "group", ctx.QueryParams(), &params.Group, runtime.BindQueryParameterOptions{Type: "string", Format: ""})
 	if err != nil {
 		return echo.NewHTTPError(http.StatusBadRequest, fmt.Sprintf("Invalid format for parameter group: %s", err))
+	}
+
+	// ------------- Optional query parameter "with_rollouts" -------------
+
+	err = runtime.BindQueryParameterWithOptions("form", true, false, "with_rollouts", ctx.QueryParams(), &params.WithRollouts, runtime.BindQueryParameterOptions{Type: "boolean", Format: ""})
+	if err != nil {
+		return echo.NewHTTPError(http.StatusBadRequest, fmt.Sprintf("Invalid format for parameter with_rollouts: %s", err))
 	}
 
 	// ------------- Optional query parameter "limit" -------------

@@ -2,6 +2,7 @@ package wire
 
 import (
 	"bytes"
+	"iter"
 	"reflect"
 	"slices"
 	"strings"
@@ -54,11 +55,11 @@ func normaliseObject(value jsontext.Value, into reflect.Type) jsontext.Value {
 	if isEmptyList(value) {
 		return jsontext.Value("{}")
 	}
-	if value.Kind() != '{' {
+	if value.Kind() != '{' || len(value) == len("{}") {
 		return value
 	}
-	var rewritten [][]byte
-	for _, m := range membersOf(value) {
+	rewritten := append(make(jsontext.Value, 0, len(value)), '{')
+	for m := range membersOf(value) {
 		switch {
 		case into.Kind() == reflect.Struct:
 			m.value = normaliseField(m, structKeysOf(into).fields[m.key])
@@ -67,9 +68,11 @@ func normaliseObject(value jsontext.Value, into reflect.Type) jsontext.Value {
 		default:
 			m.value = normaliseValue(m.value, into.Elem(), true)
 		}
-		rewritten = append(rewritten, slices.Concat(m.quotedKey, []byte(":"), m.value))
+		rewritten = append(rewritten, m.quotedKey...)
+		rewritten = append(append(rewritten, ':'), m.value...)
+		rewritten = append(rewritten, ',')
 	}
-	return enclose("{", rewritten, "}")
+	return closed(rewritten, '}')
 }
 
 // normaliseField normalises one member of an object. into is nil for an unknown key.
@@ -86,26 +89,25 @@ func normaliseField(m member, into reflect.Type) jsontext.Value {
 // coerceToArray turns the other forms in which workers send a list into a JSON array: a single name, or an object with
 // numeric keys.
 func coerceToArray(value jsontext.Value, element reflect.Type) jsontext.Value {
-	var items []member
-	switch kind := value.Kind(); {
-	case kind == '[', kind == '{':
-		items = membersOf(value)
-	case element.Kind() == reflect.String && isOneName(value):
-		items = []member{{value: value}}
-	default:
+	kind := value.Kind()
+	if kind != '[' && kind != '{' {
+		if element.Kind() == reflect.String && isOneName(value) {
+			return slices.Concat([]byte("["), normaliseValue(value, element, true), []byte("]"))
+		}
 		return value
 	}
-	if len(items) == 0 { // JavaScript writes {} for any Set, so that is no empty list
-		return value
-	}
-	var rewritten [][]byte
-	for _, item := range items {
-		if value.Kind() == '{' && (!isIndex(item.key) || isLiteral(item.value)) {
+	rewritten := append(make(jsontext.Value, 0, len(value)), '[')
+	for item := range membersOf(value) {
+		if kind == '{' && (!isIndex(item.key) || isLiteral(item.value)) {
 			return value // {"3": true} and {"3": 1} may be sets of names
 		}
-		rewritten = append(rewritten, normaliseValue(item.value, element, true))
+		rewritten = append(rewritten, normaliseValue(item.value, element, true)...)
+		rewritten = append(rewritten, ',')
 	}
-	return enclose("[", rewritten, "]")
+	if len(rewritten) == 1 { // JavaScript writes {} for any Set, so that is no empty list
+		return value
+	}
+	return closed(rewritten, ']')
 }
 
 // isOneName is false for a string that may be a shell's list of names, or a variable that was not set.
@@ -122,27 +124,32 @@ type member struct {
 	value     jsontext.Value
 }
 
-// membersOf splits a well-formed object or array. It keeps repeated keys, which the decoder then refuses.
-func membersOf(value jsontext.Value) (all []member) {
-	dec := lenientDecoder(value)
-	read := func() jsontext.Value {
-		part, _ := dec.ReadValue()
-		return part.Clone()
-	}
-	_ = ForEachElement(dec, func() error {
-		var m member
-		if value.Kind() == '{' {
-			m.quotedKey = read()
-			key, _ := jsontext.AppendUnquote(nil, m.quotedKey)
-			m.key = string(key)
+// membersOf yields the members of a well-formed object or array, which point into it. It keeps repeated keys, which the
+// decoder then refuses.
+func membersOf(value jsontext.Value) iter.Seq[member] {
+	return func(yield func(member) bool) {
+		dec := lenientDecoder(value)
+		read := func() jsontext.Value {
+			part, _ := dec.ReadValue()
+			end := int(dec.InputOffset())
+			return value[end-len(part) : end]
 		}
-		m.value = read()
-		all = append(all, m)
-		return nil
-	})
-	return all
+		for _, err := dec.ReadToken(); err == nil && dec.PeekKind() != ']' && dec.PeekKind() != '}'; {
+			var m member
+			if value.Kind() == '{' {
+				m.quotedKey = read()
+				key, _ := jsontext.AppendUnquote(nil, m.quotedKey)
+				m.key = string(key)
+			}
+			m.value = read()
+			if len(m.value) == 0 || !yield(m) {
+				return
+			}
+		}
+	}
 }
 
-func enclose(opening string, parts [][]byte, closing string) jsontext.Value {
-	return slices.Concat([]byte(opening), bytes.Join(parts, []byte(",")), []byte(closing))
+// closed ends a list of members that each have a comma after them.
+func closed(members jsontext.Value, closing byte) jsontext.Value {
+	return append(bytes.TrimSuffix(members, []byte(",")), closing)
 }

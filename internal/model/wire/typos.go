@@ -24,6 +24,9 @@ var onlyKnownKeys = json.JoinOptions(customUnmarshalers, json.RejectUnknownMembe
 // returns a warning for each ignored key that looks like a typo, even together with an error. A regular message costs
 // no more than with Unmarshal.
 func UnmarshalWithTypos(data []byte, into any) (typos []string, _ error) {
+	if err := checkLengths(data); err != nil {
+		return nil, err
+	}
 	withinDepth := isShallowObject(data) || jsontext.Value(data).Kind() == '{' && checkSyntax(data) == nil
 	if withinDepth && json.Unmarshal(data, into, onlyKnownKeys) == nil {
 		return nil, nil

@@ -16,7 +16,8 @@ func (r Rules) EditMembers(
 	}
 	for _, sub := range e.Remove {
 		if d.Jobs.Of(group, sub) != nil && d.Workloads.Declares(group, sub) {
-			return e, model.Invalid("/remove", "has the job "+sub+", which the workload declares; remove it there first")
+			return e, model.Invalid("/remove",
+				"has the job "+sub+", which the workload declares; remove it there first")
 		}
 	}
 	// Fill the whole entry, because each entry makes the workers report their complete lists again.

@@ -12,7 +12,7 @@ import (
 )
 
 const usual = `{"instance_id": "a", "group": "g", "incarnation":"1","timestamp":"2026-07-27T12:00:00.5+02:00",` +
-	`"subscriptions":["x", "y","x"],"pending":[],"labels":{"a":"1","b":""},"in_flight_count":10,"progress":3.0,` +
+	`"subscriptions":["x", "y","x"],"pending":[],"labels":{"a":"1","b":"2"},"in_flight_count":10,"progress":3,` +
 	`"load_factor":0.75,"is_leader":true}` + "\n"
 
 const placed = `{"instance_id":"a","can_serve":["p-{0..9}","q]"],"capacity":null,"cannot":{"q":"no"},"prepared":[],` +
@@ -26,31 +26,30 @@ const saving = `{"unproved":["a"],"flush":true,"checkpoints":[{"subscription":"a
 	`"errors":8,"error":"a","error_age_seconds":9,"extra_step":10,"stop_in_seconds":0,"cut_by":"b"}}],` +
 	`"crash_cause":"c"}`
 
-func agreesWithTheLibrary(t *testing.T, data []byte) {
+func agreesWithTheLenientDecoder(t *testing.T, data []byte) {
 	t.Helper()
 	var got, want model.Heartbeat
-	if DecodePlain(data, &got) {
+	if DecodeRegular(data, &got) {
 		require.NoError(t, decodeAny(data, &want), "%s", data)
 		require.Equal(t, want, got, "%s", data)
 	}
 }
 
-func TestDecodePlainAgreesAfterEveryEditOfOneByte(t *testing.T) {
+func TestDecodeRegular_AgreesAfterEveryEditOfOneByte(t *testing.T) {
 	t.Parallel()
 	for _, body := range []string{usual, placed, saving} {
-		require.True(t, DecodePlain([]byte(body), new(model.Heartbeat)), body)
+		require.True(t, DecodeRegular([]byte(body), new(model.Heartbeat)), body)
 		for i := range len(body) {
-			agreesWithTheLibrary(t, []byte(body[:i]+body[i+1:]))
+			agreesWithTheLenientDecoder(t, []byte(body[:i]+body[i+1:]))
 			for _, c := range []byte("\x00\n \"+,-.01:[\\]ae{}\xff") {
-				agreesWithTheLibrary(t, slices.Insert([]byte(body), i, c))
-				agreesWithTheLibrary(t, slices.Replace([]byte(body), i, i+1, c))
+				agreesWithTheLenientDecoder(t, slices.Insert([]byte(body), i, c))
+				agreesWithTheLenientDecoder(t, slices.Replace([]byte(body), i, i+1, c))
 			}
 		}
 	}
 }
 
-// A key that only the library knows would make every heartbeat with it slow.
-func TestDecodePlainKnowsEveryKey(t *testing.T) {
+func TestDecodeRegular_IsComparedOnEveryKey(t *testing.T) {
 	t.Parallel()
 	forms := []reflect.Type{
 		reflect.TypeFor[Heartbeat](), reflect.TypeFor[Work](), reflect.TypeFor[Save](),
@@ -64,10 +63,17 @@ func TestDecodePlainKnowsEveryKey(t *testing.T) {
 	}
 }
 
-func FuzzDecodePlain(f *testing.F) {
+func FuzzDecodeRegular(f *testing.F) {
 	f.Add([]byte(usual))
 	f.Add([]byte(placed))
 	f.Add([]byte(saving))
 	f.Add([]byte(`{"group":"a","group":"b","is_leader":false}`))
-	f.Fuzz(agreesWithTheLibrary)
+	for _, nulls := range []string{
+		`{"subscriptions":["a",null],"labels":{"a":null},"work":{"a":null},"checkpoints":[null]}`,
+		`{"instance_id":null,"group":null,"timestamp":null,"subscriptions":null}`,
+		`{"subscriptions":[null]}`, `{"subscriptions":[],"timestamp":""}`, `{"subscriptions":[]}`, `null`,
+	} {
+		f.Add([]byte(nulls))
+	}
+	f.Fuzz(agreesWithTheLenientDecoder)
 }
