@@ -137,9 +137,8 @@ func webhookListCommand(s *streams) *cobra.Command {
 
 func webhookTable(all ...decoded[rest.Webhook]) table {
 	rows := table{{
-		whole.heading("ID"), whole.heading("NAME"), verbatim.heading("URL"),
-		"FORMAT", "TYPES", "GROUPS", "PENDING", "DEAD",
-		remark.heading("NOTE"),
+		whole.heading("ID"), verbatim.heading("URL"), "FORMAT", "TYPES", "GROUPS", "PENDING", "DEAD",
+		remark.heading("NOTE"), whole.heading("NAME"),
 	}}
 	for i := range all {
 		w := &all[i].value
@@ -159,8 +158,8 @@ func webhookTable(all ...decoded[rest.Webhook]) table {
 			note = strings.TrimPrefix(note+"; broken, so nothing arrives", "; ")
 		}
 		rows = append(rows, []any{
-			w.ID, textOr(w.Name, ""), w.URL, textOr(w.Format, ""), strings.Join(w.EventTypes, ","), orAll(w.Groups),
-			w.Counts.Pending, w.Counts.Dead, note,
+			w.ID, w.URL, textOr(w.Format, ""), strings.Join(w.EventTypes, ","), orAll(w.Groups),
+			w.Counts.Pending, w.Counts.Dead, note, textOr(w.Name, ""),
 		})
 	}
 	return rows

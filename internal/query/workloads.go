@@ -222,6 +222,9 @@ func runsOf(v *state.State, k model.SubscriptionKey) []state.Run {
 	open := x.CurrentRun()
 	open.End = ""
 	open.Detail = ""
+	if len(runs) > 0 && runs[0].Token == open.Token { // it was resumed after its worker was cut off
+		runs = runs[1:]
+	}
 	return append([]state.Run{open}, runs...)
 }
 

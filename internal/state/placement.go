@@ -49,6 +49,8 @@ type Ownership struct {
 	// CutOff identifies the run of an owner that was lost, until a later owner has acknowledged its grant. The lost
 	// worker may only be disconnected, and may have the newest checkpoint.
 	CutOff RunHolder `json:"cut_off,omitzero"`
+	// LostIn is the number of the ledger entry in which an owner was last lost.
+	LostIn uint64 `json:"lost_in,omitempty"`
 	// Run describes the owner's run. It is zero in PhaseFree.
 	Run RunState `json:"run,omitzero"`
 	// ListRevision is the number of the ledger entry that last told the owner to start or to stop this subscription.

@@ -1,6 +1,7 @@
 package webhook
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"fmt"
 	"slices"
@@ -177,27 +178,26 @@ func (c *scheduler) notBefore(d *state.Delivery) time.Time {
 	return alarmStateOf(c.v, d, d.AlarmKey, c.now).notBefore(c.v)
 }
 
-// nextMessage returns the next message about an alarm that is due, or nil.
-func (c *scheduler) nextMessage() (next *sendStep) {
+// nextMessage returns the next message about an alarm that is due, or nil. News goes before updates, and among the news
+// a group that is down goes first.
+func (c *scheduler) nextMessage() *sendStep {
 	if c.w.Format == "" {
 		return nil
 	}
-	waiting := slices.Collect(c.v.Deliveries.AboutAlarms(c.w.ID))
-	for place := range c.v.Unsent.AboutAlarms(c.w.ID) {
-		waiting = append(waiting, notify.FirstDelivery(c.v, c.w.ID, place))
-	}
-	slices.SortStableFunc(waiting, func(a, b *state.Delivery) int { return a.NextAttemptAt.Compare(b.NextAttemptAt) })
-	for _, d := range waiting {
+	var news, update *sendStep
+	for _, d := range waitingMessages(c.v, c.w) {
 		if c.waitFor(d.NextAttemptAt) {
 			continue
 		}
 		switch a := alarmStateOf(c.v, d, d.AlarmKey, c.now); {
 		case c.waitFor(a.notBefore(c.v)):
-		case !a.isUpdate():
+		case a.isUpdate():
+			update = cmp.Or(update, &sendStep{Delivery: d})
+		case a.isDown(), a.IsAboutService():
 			return &sendStep{Delivery: d}
-		case next == nil:
-			next = &sendStep{Delivery: d}
+		default:
+			news = cmp.Or(news, &sendStep{Delivery: d})
 		}
 	}
-	return next
+	return cmp.Or(news, update)
 }

@@ -62,7 +62,9 @@ type composedMessage struct {
 	bodies [][]byte
 	// alarm is the alarm that the message is about, or nil.
 	alarm *alarmState
-	err   error
+	// companions are the other alarms that the message reports.
+	companions []*alarmState
+	err        error
 }
 
 // compose builds the request bodies for a delivery. For a webhook without a format, the body is the event's JSON.
@@ -84,7 +86,14 @@ func compose(v *state.State, w *state.Webhook, d *state.Delivery, dashboard stri
 			return c
 		}
 	}
-	for _, payload := range encode(w, newMessage(w, &e, c.alarm, dashboard)) {
+	m := newMessage(w, &e, c.alarm, dashboard)
+	if c.alarm != nil {
+		c.companions = c.alarm.companions(w)
+	}
+	if c.companions != nil {
+		m.combine(append([]*alarmState{c.alarm}, c.companions...), dashboard)
+	}
+	for _, payload := range encode(w, m) {
 		var body []byte
 		if payload != nil {
 			body, err = json.Marshal(payload)

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"maps"
 	"net/http"
+	"sync"
 	"time"
 
 	"github.com/cenkalti/backoff/v5"
@@ -238,7 +239,16 @@ func (e *Webhooks) attempt(ctx context.Context, w *state.Webhook, t *sendStep) a
 	if c.alarm != nil {
 		c.alarm.recordSent(result, w)
 	}
+	var recorded sync.WaitGroup // side by side, so that they share a ledger entry
+	for _, other := range c.companions {
+		own := *result
+		own.ID, own.EventKey, own.Due = other.delivery.ID, other.delivery.At, other.delivery.NextAttemptAt
+		own.Attempt.Early, own.Extra, own.Overtaken = false, false, nil
+		other.recordSent(&own, w)
+		recorded.Go(func() { e.record(ctx, &own) })
+	}
 	e.record(ctx, result)
+	recorded.Wait()
 	if !result.Skipped {
 		end.calledAt = a.At
 		end.success = v.success

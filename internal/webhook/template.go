@@ -48,12 +48,16 @@ func fillTemplate(w *state.Webhook, m *message) []any {
 			return string(quoted[1 : len(quoted)-1])
 		}))
 	}
-	isKey := func(found string) bool { return placeholderName(found) == "key" }
-	if m.kind == model.EventWebhookTest && slices.ContainsFunc(placeholder.FindAllString(w.Template, -1), isKey) {
+	if m.kind == model.EventWebhookTest && usesPlaceholder(w.Template, "key") {
 		// A test message fires and resolves, because paging services know no other status.
 		return []any{fill(statusFiring), fill(statusResolved)}
 	}
 	return []any{fill(m.status)}
+}
+
+func usesPlaceholder(template, name string) bool {
+	return slices.ContainsFunc(placeholder.FindAllString(template, -1),
+		func(found string) bool { return placeholderName(found) == name })
 }
 
 func placeholderName(found string) string { return strings.Trim(found, "{} ") }

@@ -36,3 +36,12 @@
     TestCompatHTTPContract:
       - "GET /v1/workloads/{group}/export-with-former: the `workload/alert_after_seconds` response property's max was increased from `86400.00` to `3456000.00` for the response status `200`"
       - "GET /v1/workloads/{group}/export: the `workload/alert_after_seconds` response property's max was increased from `86400.00` to `3456000.00` for the response status `200`"
+
+- step: If a script reads the table of `status`
+  differences:
+    TestCompatScriptsReadTheSame/heartbeats: [coordsvc groups shop, coordsvc status]
+    TestCompatScriptsReadTheSame/declarations:
+      - coordsvc workload show shop | awk '$1 == "s" {print $2, $3}'
+    TestCompatScriptsReadTheSame/placed_work:
+      - coordsvc workload show shop | awk '$1 == "s" {print $2, $3}'
+      - coordsvc workload show shop | grep -E '^s +served'

@@ -157,6 +157,7 @@ func measureBus(b *testing.B, url string, consume bareConsumer) {
 	b.ReportMetric(0, "ns/op")
 	b.ReportMetric(busWorkers/joining.Seconds(), "joins/s")
 	b.ReportMetric(float64(b.N*rounds*busWorkers)/oursTook.Seconds(), "heartbeats/s")
+	b.ReportMetric(float64(b.N*rounds*busWorkers)/bareTook.Seconds(), "bare-heartbeats/s")
 	b.ReportMetric(bareTook.Seconds()/oursTook.Seconds(), "of-bare")
 	require.Zero(b, service.metric(b, `coordsvc_events_total\{.*"peer.stale"`))
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/test/load/crowd"
+	"github.com/coordsvc/coordsvc/test/program"
 )
 
 // cpuSeconds is the processor time that the process has used. Linux counts it in hundredths of a second.
@@ -28,16 +29,50 @@ func (p process) cpuSeconds(b *testing.B) float64 {
 
 // BenchmarkHeartbeatCPU reports the processor time of one heartbeat, and the bare server's divided by it.
 func BenchmarkHeartbeatCPU(b *testing.B) {
-	const peers, turn = 10_000, 200 * time.Millisecond // short turns expose both to the same noise
 	servers := [2]process{spawn(b), spawnBare(b)}
-	requests := crowd.Requests(servers[0].address, peers)
-	_, err := crowd.Saturate(b.Context(), servers[0].address, requests, 5*time.Second)
+	requests := crowd.Requests(servers[0].address, 10_000)
+	join(b, servers[0], requests)
+	ours, bare := costOfEach(b, servers, requests)
+	b.ReportMetric(ours*1e6, "cpu-µs")
+	b.ReportMetric(bare/ours, "ratio")
+}
+
+// BenchmarkHeartbeatCPUBesideTheRelease divides the processor time of one heartbeat by that of the last release.
+func BenchmarkHeartbeatCPUBesideTheRelease(b *testing.B) {
+	for _, c := range []struct{ names, workers int }{{3, 10_000}, {500, 40}} {
+		b.Run(fmt.Sprint(c.names, " names"), func(b *testing.B) {
+			servers := [2]process{spawn(b), spawnProgram(b, program.BaselineCoordsvc(b))}
+			names := make([]string, c.names)
+			for i := range names {
+				names[i] = fmt.Sprintf("order-projection-%03d", i)
+			}
+			requests := crowd.RequestsWith(servers[0].address, c.workers, names)
+			join(b, servers[0], requests)
+			join(b, servers[1], requests)
+			ours, released := costOfEach(b, servers, requests)
+			b.ReportMetric(ours*1e6, "cpu-µs")
+			b.ReportMetric(ours/released, "of-release")
+		})
+	}
+}
+
+func join(b *testing.B, server process, requests [][]byte) {
+	b.Helper()
+	_, err := crowd.Saturate(b.Context(), server.address, requests, 5*time.Second)
 	require.NoError(b, err)
-	await(b, servers[0].address, "/v1/peers?limit=1", peers)
+	await(b, server.address, "/v1/peers?limit=1", len(requests))
+}
+
+// costOfEach returns two servers' seconds of processor time for a request. They take 40 short turns, which expose both
+// to the same noise.
+func costOfEach(b *testing.B, servers [2]process, requests [][]byte) (first, second float64) {
+	b.Helper()
+	const turn = 200 * time.Millisecond
 	var answered, cpu [2]float64
 	for b.Loop() {
 		for range 40 {
-			requests = slices.Concat(requests[peers/4:], requests[:peers/4]) // one turn does not reach all peers
+			quarter := len(requests) / 4
+			requests = slices.Concat(requests[quarter:], requests[:quarter]) // one turn does not reach all peers
 			for i, p := range servers {
 				before := p.cpuSeconds(b)
 				rate, err := crowd.Saturate(b.Context(), p.address, requests, turn)
@@ -47,8 +82,6 @@ func BenchmarkHeartbeatCPU(b *testing.B) {
 			}
 		}
 	}
-	ours, bare := cpu[0]/answered[0], cpu[1]/answered[1]
 	b.ReportMetric(0, "ns/op")
-	b.ReportMetric(ours*1e6, "cpu-µs")
-	b.ReportMetric(bare/ours, "ratio")
+	return cpu[0] / answered[0], cpu[1] / answered[1]
 }

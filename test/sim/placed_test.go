@@ -366,6 +366,11 @@ func (f *fleet) checkEntry(before, after *state.State) {
 		if !x.Owned() || old != nil && old.Owner == x.Owner && old.Token == x.Token {
 			continue
 		}
+		if old != nil && old.Token == x.Token && !old.Owned() { // only the process that had this token may go on
+			if run, _ := before.Runs.Find("g", x.Subscription, x.Token); run.Process == x.Owner {
+				continue
+			}
+		}
 		f.grants[x.Subscription]++
 		f.checkCordon(before, after, old, x)
 		if old != nil && x.Token <= old.Token {

@@ -336,20 +336,43 @@ func TestScenarioTwoVersionsThatStayComeToRest(t *testing.T) {
 }
 
 func TestScenarioAFleetThatWasCutOffKeepsItsWork(t *testing.T) {
-	scenario(t, 6, 18, defaults, func(t *testing.T, f *fleet) {
-		had := map[*process][]string{}
-		for _, p := range f.living() {
-			p.cut, had[p] = true, slices.Sorted(maps.Keys(p.running))
-			f.pass(time.Millisecond) // they time out one after the other
-		}
+	for _, apart := range []time.Duration{time.Millisecond, timeout / 16} {
+		scenario(t, 6, 18, defaults, func(t *testing.T, f *fleet) {
+			tokens := func() map[string]string {
+				all := map[string]string{}
+				for _, p := range f.living() {
+					for sub, run := range p.running {
+						all[sub] += fmt.Sprintf("%p has %d", p, run.token)
+					}
+				}
+				return all
+			}
+			before := tokens()
+			for _, p := range f.living() {
+				p.cut = true
+				f.pass(apart) // they time out one after the other
+			}
+			f.pass(2 * timeout)
+			for _, p := range f.living() {
+				p.cut = false
+				f.pass(2 * apart)
+			}
+			f.pass(time.Minute)
+			f.checkServed()
+			assert.Equal(t, before, tokens())
+		})
+	}
+}
+
+func TestScenarioAWorkerThatDoesNotReturnFromACutLosesItsWorkAfterOneTimeout(t *testing.T) {
+	scenario(t, 2, 4, defaults, func(t *testing.T, f *fleet) {
+		back, lost := f.processes[0], f.processes[1]
+		back.cut, lost.cut = true, true
 		f.pass(2 * timeout)
-		for _, p := range f.living() {
-			p.cut = false
-		}
-		f.pass(5 * time.Second)
-		f.checkServed()
-		for p, subs := range had {
-			assert.Equal(t, subs, slices.Sorted(maps.Keys(p.running)))
-		}
+		back.cut = false
+		f.pass(timeout - time.Second)
+		assert.Len(t, back.running, 2)
+		f.pass(timeout/3 + 3*time.Second)
+		assert.Len(t, back.running, 4)
 	})
 }

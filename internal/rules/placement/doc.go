@@ -14,6 +14,7 @@
 //	from       to         when
 //	---------  ---------  ------------------------------------------------------------------------------------
 //	free       starting   a worker is chosen, or a worker that is already running it becomes its owner
+//	free       serving    its cut-off owner returns, and still runs it: see cut_off.go
 //	starting   serving    the owner has seen the grant, and reports the subscription as running
 //	serving    starting   the owner no longer reports it
 //	starting   stopping   the start takes longer than start_within

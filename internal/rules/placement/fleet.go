@@ -55,6 +55,9 @@ func (r Rules) changeFleet(d *state.Draft, c state.FleetChange) {
 	if old == nil {
 		// A group that has crashed need not wait for more workers than it had.
 		f.Expected = r.sizeBeforeCrash(d, c.Group)
+		if c.Before != nil && c.After != nil && c.Before.TimedOut() && c.Before.Process() == c.After.Process() {
+			f.ReturnsUntil = now.Add(r.Timeout(d, c.Group))
+		}
 	}
 	if d.Peers.HasMixedVersions(c.Group) {
 		f.MixedSince = cmp.Or(f.MixedSince, now)
@@ -172,6 +175,11 @@ func putFleet(d *state.Draft, f state.Fleet) {
 				d.EnqueuePlacement(x.Name())
 			}
 		}
+	}
+	if d.Now.Before(f.ReturnsUntil) {
+		f.Due = model.Earlier(cmp.Or(f.Due, f.ReturnsUntil), f.ReturnsUntil)
+	} else {
+		f.ReturnsUntil = time.Time{}
 	}
 	d.PutFleet(f.Group, &f)
 }

@@ -19,7 +19,12 @@ func (o *placementUpdate) place() {
 	case len(runners) > 0:
 		// A peer is running the subscription without owning it. That peer may become the owner. No other worker may
 		// start meanwhile.
-		to = o.recordChoice(workerToAdopt(s, o.d.Now, o.Placement, runners), state.ForAdoption)
+		to = workerToAdopt(s, o.d.Now, o.Placement, runners)
+		if to != nil && o.resumeRun(to) {
+			o.Next = ""
+			return
+		}
+		o.recordChoice(to, state.ForAdoption)
 		o.Waiting = runners[0].Placement != nil
 	case o.waitsUntil(s.OwnerUnknownUntil(o.Placement), "It is placed, unless a worker reports that it runs it."):
 	case o.AwaitsReturn:
@@ -28,6 +33,7 @@ func (o *placementUpdate) place() {
 			to = o.recordChoice(o.peer(o.Last), state.ForReturn)
 		}
 	case o.Resting, !o.NotBefore.IsZero(), takeover.HeldByClaim(s, o.Name()):
+	case o.awaitsCutOffOwner():
 	case o.r.takeover().HeldByAssignment(s, o.d.Now, o.Name()):
 		// A peer has an open assignment for this subscription, so do not place it. Poll, because the end of an
 		// assignment triggers no evaluation.

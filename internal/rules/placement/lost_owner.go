@@ -36,6 +36,7 @@ func (o *placementUpdate) loseOwner(p *state.Peer) {
 		o.Crashed = !drained && !optedOut
 		if o.Crashed && o.RemovedToken != o.Token {
 			o.CutOff = cmp.Or(o.CutOff, state.RunHolder{ID: o.Owner.ID, Token: o.Token})
+			o.LostIn = o.d.Number
 		}
 		switch {
 		case o.Phase == model.PhaseStopping: // the run was ending anyway

@@ -136,6 +136,7 @@ func (o *placementUpdate) checkOwner() {
 	informed := p.Placement.SeenRevision >= o.ListRevision
 	if informed {
 		o.CutOff = state.RunHolder{}
+		o.LostIn = 0
 	}
 	reported := slices.Contains(p.Reported, o.Subscription)
 	reason, refuses := p.Placement.Refusals[o.Subscription]

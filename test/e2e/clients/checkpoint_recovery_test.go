@@ -21,6 +21,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/client/rest"
+	"github.com/coordsvc/coordsvc/test/loopback"
 	"github.com/coordsvc/coordsvc/test/program"
 )
 
@@ -42,6 +43,32 @@ func TestEveryClientOffersItsConfirmedValueToAnEmptyStore(t *testing.T) {
 				return len(list.Items) == 1
 			})
 			assert.Equal(t, "[7]", string(*list.Items[0].Value))
+		})
+	}
+}
+
+func TestEveryClientKeepsItsRunAndItsTokenThroughACut(t *testing.T) {
+	t.Parallel()
+	for name, command := range ourClients {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			f := &fleet{t: t, server: serve(t, briefly)}
+			f.call("PUT", "/v1/workloads/default", `{"subscriptions":["s"]}`, new(any))
+			link := loopback.NewProxy(t, strings.TrimPrefix(f.server, "http://"))
+			var w output
+			w.run(t, command(t, "stepping"), "COORDSVC_SERVER=http://"+link.Addr(), "COORDSVC_WORKER_STOP_SECONDS=0")
+			steps := func() int { return strings.Count(w.all(), "from s ") }
+			soon(t, "it steps", func() bool { return steps() > 0 && f.placement("s").Phase == "serving" })
+			token := f.placement("s").FencingToken
+			link.Cut()
+			soon(t, "it is stale", func() bool { return f.placement("s").Owner == nil })
+
+			link.Restore()
+			soon(t, "it is the owner again", func() bool { return f.placement("s").Phase == "serving" })
+			backAt := steps()
+			soon(t, "it steps on", func() bool { return steps() > backAt+1 })
+			assert.Equal(t, token, f.placement("s").FencingToken)
+			assert.Equal(t, 1, strings.Count(w.all(), fmt.Sprintf("from s %d\n", backAt)), "it repeats a step")
 		})
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"net"
 	"net/http"
 	"strconv"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -19,11 +20,17 @@ const connections = 64
 
 // Requests are n heartbeats of different peers, as bytes on the wire: making them must cost the run nothing.
 func Requests(address string, n int) [][]byte {
+	return RequestsWith(address, n, []string{"order-projection", "inventory-sync", "billing-export"})
+}
+
+// RequestsWith is like Requests, for workers with other subscriptions.
+func RequestsWith(address string, n int, subscriptions []string) [][]byte {
+	names := `"` + strings.Join(subscriptions, `","`) + `"`
 	all := make([][]byte, n)
 	for i := range all {
-		body := fmt.Sprintf(`{"instance_id":"worker-%05d","group":"orders","subscriptions":["order-projection","inventory-sync","billing-export"],`+
+		body := fmt.Sprintf(`{"instance_id":"worker-%05d","group":"orders","subscriptions":[%s],`+
 			`"timestamp":"2026-07-27T12:00:00.123456+00:00","in_flight_count":5,"is_leader":false,"load_factor":0.75}`,
-			i)
+			i, names)
 		all[i] = fmt.Appendf(nil,
 			"POST /v1/heartbeats HTTP/1.1\r\nHost: %s\r\nContent-Type: application/json\r\nContent-Length: %d\r\n\r\n%s",
 			address, len(body), body)
