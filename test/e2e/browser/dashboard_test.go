@@ -73,10 +73,10 @@ func TestTheGroupSwitchKnowsNewGroupsAndOpensTheirPages(t *testing.T) {
 	s.beat("invoices", map[string]any{"group": "billing"})
 	b.until(`[...document.getElementById("group").options].some(o => o.value === "billing")`)
 	b.choose("group", "billing")
-	b.says("#headline h1", "billing")
-	b.follow("Workers")
 	b.until(row("invoices") + ` && !` + row("steady"))
-	assert.Equal(t, "?group=billing", eval[string](b, `location.search`), "the group goes along")
+	assert.Equal(t, "?status=healthy&group=billing", eval[string](b, `location.search`), "the filter stays")
+	b.follow("Events")
+	b.until(`location.pathname + location.search === "/events?group=billing"`)
 }
 
 func TestACountdownTicksToZeroAndThenCountsWhatItIsOver(t *testing.T) {
