@@ -75,11 +75,11 @@ func planned() *stage {
 			CreatedAt: ago(20 * time.Second),
 			ExpiresAt: now.Add(15 * time.Minute), Omitted: 12, Choices: []model.Choice{
 				choice("orders.audit", "orders-worker-85c6d-4mmzz",
-					"it serves 4 subscriptions, the next, orders-worker-85c6d-kf8ww, serves 4"),
+					"it runs 4 subscriptions, the next, orders-worker-85c6d-kf8ww, runs 4"),
 				choice("orders.invoices", "orders-worker-85c6d-kf8ww",
-					"it serves 4 subscriptions, the next, orders-worker-85c6d-q7t2c, serves 4"),
+					"it runs 4 subscriptions, the next, orders-worker-85c6d-q7t2c, runs 4"),
 				choice("orders.projection", "orders-worker-85c6d-q7t2c",
-					"it serves 4 subscriptions, the next, orders-worker-85c6d-4mmzz, serves 5"),
+					"it runs 4 subscriptions, the next, orders-worker-85c6d-4mmzz, runs 5"),
 			},
 		},
 		{

@@ -147,7 +147,7 @@ func TestItWorksWithoutScript(t *testing.T) {
 		chromedp.WaitReady(chromedp.CSS(`a.clear`)))
 	assert.NotContains(t, b.listed(), "peer.joined")
 	b.do(chromedp.SendKeys(chromedp.CSS(`#group`), "billing"), chromedp.Click(chromedp.CSS(`.groups .go`)),
-		chromedp.WaitReady(chromedp.CSS(`#part-rollout`)))
+		chromedp.WaitReady(chromedp.CSS(`#group option[value="billing"][selected]`)))
 
 	// It reloads itself: a peer that comes later appears.
 	b.open(s.url("/"))

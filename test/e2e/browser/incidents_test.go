@@ -128,7 +128,7 @@ func crashWithRoom(i *incident) {
 	i.awaitState("stock", "served")
 	i.agent("b", "", "--each", "stock")
 	kill()
-	i.showsCause("#part-timeline", "crashed on a")
+	i.showsCause("#part-timeline", "a went stale")
 	i.awaitPlacement("stock", func(p shownPlacement) bool { return p.Owner == "b" })
 	i.isOver()
 }

@@ -77,7 +77,7 @@ func TestAPlanIsMadeLookedAtAndApplied(t *testing.T) {
 		b.says("#result", "Nothing is assigned yet")
 		b.says("#part-plan .state", "Proposed")
 		b.says("#part-choices tbody", "orders.a")
-		b.says("#part-choices tbody", "it serves 0 subscriptions, the next, busy, serves 3")
+		b.says("#part-choices tbody", "it runs 0 subscriptions, the next, busy, runs 3")
 		var made struct {
 			Total int `json:"total"`
 		}
