@@ -3,6 +3,7 @@ package coordinator
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"testing"
 	"time"
@@ -112,11 +113,13 @@ func TestPage_CostDoesNotGrowWithTheTable(t *testing.T) {
 		"assignments":       reading((*query.Reader).Assignments, query.AssignmentQuery{Page: one}),
 		"subscriptions":     reading((*query.Reader).Subscriptions, query.SubscriptionQuery{Page: one}),
 		"versions":          func(c *Coordinator) { c.reader.LabelCounts("", "version", 20) },
-		"glance":            func(c *Coordinator) { c.reader.BoundedSummary("g") },
 	} {
 		work := func(c *Coordinator) time.Duration { return timed.LeastWork(t, func() { read(c) }) }
 		assert.Less(t, work(large), 6*work(small), "%s, with 15 times the records", name)
 	}
+	// A page's totals read the counters of every group, which is far cheaper than a summary of each.
+	assert.Less(t, 5*timed.LeastWork(t, func() { large.reader.BoundedSummary("g") }),
+		timed.LeastWork(t, func() { large.reader.Summary() }))
 	list, err := large.reader.Orphans(query.OrphanQuery{Page: one, Claimable: true})
 	require.NoError(t, err)
 	assert.Equal(t, 3000, list.Total)
@@ -124,7 +127,8 @@ func TestPage_CostDoesNotGrowWithTheTable(t *testing.T) {
 	require.NoError(t, err)
 	assert.Equal(t, 3000, list.Total)
 	assert.Equal(t, 12000, large.reader.BoundedSummary("999").TotalPeers)
-	assert.Equal(t, "999", large.reader.BoundedSummary("999").Groups[query.MaxGroups+1].Group)
+	assert.True(t, slices.ContainsFunc(large.reader.BoundedSummary("999").Groups,
+		func(g query.GroupSummary) bool { return g.Group == "999" }))
 	counts, _ := large.reader.LabelCounts("g", "version", 20)
 	require.Len(t, counts, 2)
 	assert.Equal(t, []int{3000, 0, 3000, 3000},

@@ -61,3 +61,18 @@ func TestFollowRollouts_AHandBackIsNoOverlap(t *testing.T) {
 		assert.Zero(t, c.newest().LongestOverlap)
 	})
 }
+
+func TestOfGroup_NamesAFailingVersionBehindItsReplacementsCrash(t *testing.T) {
+	withChoosers(t, func(c *choosers) {
+		c.finish("old")
+		c.crashes(3)
+		c.crashes(3)
+		c.live(35)
+		c.standIn("r", "a", "b")
+		c.live(5)
+		delete(c.running, "r")
+		c.announce("r", model.IntentHealthFailure, 0)
+		c.live(1)
+		assert.Regexp(t, "crash loop: .*last on r; the rollout of v2 is ", c.health())
+	})
+}

@@ -51,6 +51,9 @@ func (t *Problem) describeCrashLoops(s *state.State, now time.Time, group string
 	case version != "" && loop.Inherited > 0:
 		t.Cause += ", with version " + version
 	}
+	if t.Rollout == 0 { // the last crash may be that of a replacement, which stood in for a failing version
+		t.describeBadRollout(s, now, group)
+	}
 	if loops.Len > 0 && loops.Len < t.Count {
 		t.Cause = departures + "; " + t.Cause
 		t.Advice = strings.TrimSpace(t.Advice + " Start a worker for the subscriptions that have none.")
