@@ -70,7 +70,11 @@ func (c *channel) RoundTrip(r *http.Request) (*http.Response, error) {
 	}
 	err := json.NewDecoder(r.Body).Decode(&m)
 	for _, card := range m.Attachments {
-		m.Text = card.Content.Body[0].Inlines[0].Text
+		for _, block := range card.Content.Body {
+			for _, run := range block.Inlines {
+				m.Text += run.Text + "\n"
+			}
+		}
 	}
 	sentence, _, _ := strings.Cut(cmp.Or(m.Text, m.Payload.Summary, m.Action), " Cause:")
 	sentence, _, _ = strings.Cut(sentence, " New:")
@@ -129,12 +133,13 @@ func TestNextAlarm_AThousandStallsDelayAnotherGroupByAtMostOnePause(t *testing.T
 				c.after(10 * time.Millisecond)
 			}
 			c.alarms("quiet", 1)
-			lines := c.after(time.Second + 100*time.Millisecond + pauseAfter(format, http.StatusOK))
-			assert.Contains(t, strings.Join(lines, "\n"), "quiet is down: 1 subscription is without a worker.", format)
+			c.after(time.Second + 100*time.Millisecond + pauseAfter(format, http.StatusOK))
+			assert.Contains(t, strings.Join(c.texts, "\n"), "quiet is down: 1 subscription is without a worker", format)
 
-			all := strings.Join(c.after(2*time.Minute), "\n")
-			assert.Contains(t, all, "noisy is down: 1,000 subscriptions are stalled.", format)
-			assert.Equal(t, 2, strings.Count(all, "noisy"), format)
+			c.after(2 * time.Minute)
+			all := strings.Join(c.texts, "\n")
+			assert.Contains(t, all, "noisy is down: 1,000 subscriptions are stalled", format)
+			assert.Equal(t, 2, strings.Count(all, "noisy is down"), format)
 			assert.Equal(t, 1000, c.webhook(plain.ID).Counts.Delivered, "a plain webhook gets every event")
 		})
 	}

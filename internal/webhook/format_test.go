@@ -134,15 +134,13 @@ func slackLines(t *testing.T, body []byte) (lines []string) {
 
 func TestPauseAfter_SlackGetsOneMessageASecond(t *testing.T) {
 	t.Parallel()
-	rc := newReceiver(t, nil)
-	r := newRig(t, nil)
-	r.create(Registration{URL: rc.URL, Format: "slack"})
-	declared := time.Now()
-	r.declare("a", "s")
-	r.declare("b", "s")
-	rc.next(t)
-	rc.next(t)
-	assert.GreaterOrEqual(t, time.Since(declared), 2*time.Second, "alert_after, and one pause")
+	withChannel(t, state.FormatSlack, func(t *testing.T, c *channel) {
+		c.alarms("a", 1)
+		c.after(200 * time.Millisecond)
+		c.alarms("b", 1)
+		assert.Len(t, c.after(1700*time.Millisecond), 1)
+		assert.Len(t, c.after(200*time.Millisecond), 2)
+	})
 	assert.Equal(t, 30*time.Second, pauseAfter(state.FormatPagerDuty, http.StatusTooManyRequests))
 	assert.Zero(t, pauseAfter("", http.StatusTooManyRequests))
 }

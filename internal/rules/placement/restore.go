@@ -1,6 +1,7 @@
 package placement
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/coordsvc/coordsvc/internal/model"
@@ -56,7 +57,10 @@ func revealedRestore(s *state.State, hb *model.Heartbeat) (gap state.SkippedRang
 	if !lost || hb.CanServe == nil {
 		return gap, false
 	}
-	return gap, s.Fleets.Get(hb.Group) != nil && s.LastVoidToken(hb.Group) < gap.LastSkipped
+	// If the backup was taken while all workers were cut off, the group has no fleet, but they still hold its tokens.
+	p := s.Peers.LookUp(hb.Group, hb.InstanceID)
+	hasWorkers := s.Fleets.Get(hb.Group) != nil || p != nil && p.TimedOut()
+	return gap, hasWorkers && s.LastVoidToken(hb.Group) < gap.LastSkipped
 }
 
 // RevealsRestore reports whether a heartbeat proves a restore that its group has not dealt with yet.
@@ -81,7 +85,7 @@ func (r Rules) DetectRestore(d *state.Draft, hb *model.Heartbeat) {
 	if !revealed {
 		return
 	}
-	f := *d.Fleets.Get(hb.Group)
+	f := *cmp.Or(d.Fleets.Get(hb.Group), &state.Fleet{Group: hb.Group})
 	f.VoidTokens = gap.LastSkipped
 	r.awaitUnknownWorkers(d, &f, d.Now)
 	putFleet(d, f)
