@@ -96,8 +96,8 @@ func NewCore(o Options, b Broker) *Core {
 	return c
 }
 
-// LogRefusal warns of a refused message. After the first few, it logs at most one a second, because a worker repeats its
-// mistake. It shortens the reason, which may quote the message, unless that has the stack of a panic.
+// LogRefusal warns of a refused message. After the first few, it logs at most one a second, because a worker repeats
+// its mistake. It shortens the reason, which may quote the message, unless that has the stack of a panic.
 func (c *Core) LogRefusal(message string, reason error, attrs ...any) {
 	const longestReason = 500
 	c.refusals.Do(func() {

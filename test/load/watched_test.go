@@ -10,6 +10,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -25,7 +26,7 @@ import (
 func atATenthToo(b *testing.B, size int, benchmark func(b *testing.B, n int)) {
 	b.Helper()
 	for _, n := range []int{size / 10, size} {
-		b.Run(fmt.Sprint(n), func(b *testing.B) {
+		b.Run(strconv.Itoa(n), func(b *testing.B) {
 			benchmark(b, n)
 			b.ReportMetric(0, "ns/op")
 		})

@@ -24,9 +24,14 @@ func TestDecodeHeartbeat_RefusesAListFarPastItsLimit(t *testing.T) {
 func FuzzDecodeHeartbeat_AllocatesInProportion(f *testing.F) {
 	const perByte, perMessage, size = 400, 256 << 10, 32 << 10
 	for _, seed := range [][3]string{
-		{`{"subscriptions":[`, `1,`, `1]}`}, {`{"subscriptions":[`, `"",`, `1]}`}, {`{"labels":{`, `"a":1,`, `"b":1}}`},
-		{`{"checkpoints":[`, `{},`, `[]]}`}, {`{"checkpoints":[`, `{"":1},`, `[]]}`}, {`{"checkpoints":[`, `[],`, `[]]}`},
-		{`{`, `"":1,`, `"group":1}`}, {`{"work":{`, `"a":{"load":1},`, `"b":[]}}`},
+		{`{"subscriptions":[`, `1,`, `1]}`},
+		{`{"subscriptions":[`, `"",`, `1]}`},
+		{`{"labels":{`, `"a":1,`, `"b":1}}`},
+		{`{"checkpoints":[`, `{},`, `[]]}`},
+		{`{"checkpoints":[`, `{"":1},`, `[]]}`},
+		{`{"checkpoints":[`, `[],`, `[]]}`},
+		{`{`, `"":1,`, `"group":1}`},
+		{`{"work":{`, `"a":{"load":1},`, `"b":[]}}`},
 	} {
 		f.Add([]byte(seed[0]), []byte(seed[1]), []byte(seed[2]))
 	}
