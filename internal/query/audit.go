@@ -1,6 +1,7 @@
 package query
 
 import (
+	"cmp"
 	"encoding/json"
 	"slices"
 	"strings"
@@ -19,7 +20,7 @@ type AuditQuery struct {
 	Action string
 	// Name selects the records that changed an object with this name.
 	Name string
-	// Q matches a part of anything that a record says, ignoring case.
+	// Q has words that a record must all say, in whole or in part, ignoring case.
 	Q string
 	// Since is inclusive, and Until exclusive.
 	Since, Until time.Time
@@ -36,7 +37,6 @@ func (rd *Reader) Audit(q AuditQuery) (model.List[state.AuditRecord], error) {
 
 func (q *AuditQuery) matches(r *state.AuditRecord) bool {
 	named := func(c model.Change) bool { return c.Name == q.Name }
-	found := func(c model.Change) bool { return changeMentions(&c, q.Q) }
 	switch {
 	case q.Group != "" && r.Group != q.Group,
 		!q.Team.Has(r.Group) || !q.Team.HasAll(r.WebhookGroups),
@@ -48,8 +48,15 @@ func (q *AuditQuery) matches(r *state.AuditRecord) bool {
 		!q.Until.IsZero() && !r.At.Before(q.Until):
 		return false
 	}
-	return q.Q == "" || containsFold(strings.Join([]string{r.By, r.Address, r.Action, r.Group, string(r.Via)}, "\n"), q.Q) ||
-		slices.ContainsFunc(r.Changes, found)
+	return !slices.ContainsFunc(strings.Fields(q.Q), func(word string) bool { return !mentions(r, word) })
+}
+
+// mentions reports whether a record has a word. The word may be copied from a row, such as "reason: old → new".
+func mentions(r *state.AuditRecord, word string) bool {
+	word = strings.Trim(word, ":→")
+	heading := strings.Join([]string{cmp.Or(r.By, "no token"), r.Address, r.Action, r.Group, string(r.Via)}, "\n")
+	return containsFold(heading, word) ||
+		slices.ContainsFunc(r.Changes, func(c model.Change) bool { return changeMentions(&c, word) })
 }
 
 // changeMentions searches a change's object, and the names and values of its fields.
@@ -58,7 +65,5 @@ func changeMentions(c *model.Change, text string) bool {
 		return true
 	}
 	inJSON, _ := json.Marshal(text) // a string cannot fail
-	escaped := string(inJSON[1 : len(inJSON)-1])
-	fields := string(c.Before) + "\n" + string(c.After)
-	return containsFold(fields, escaped) || containsFold(fields, strings.ReplaceAll(escaped, " ", "_"))
+	return containsFold(string(c.Before)+"\n"+string(c.After), string(inJSON[1:len(inJSON)-1]))
 }

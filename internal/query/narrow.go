@@ -199,14 +199,33 @@ func (t teamSource) Lags(group string, limit int) []Lag {
 func (t teamSource) Names(group string) ([]string, error) { return t.all.Names(t.visibleGroup(group)) }
 func (t teamSource) LastHour(group string) Hour           { return t.all.LastHour(t.visibleGroup(group)) }
 func (t teamSource) Causes(group string) []Cause          { return t.all.Causes(t.visibleGroup(group)) }
-func (t teamSource) Progress(group string) Progress       { return t.all.Progress(t.visibleGroup(group)) }
+
+// ownGroups returns the team's groups that exist.
+func (t teamSource) ownGroups() []string { return t.Summary().GroupNames }
+
+func (t teamSource) Progress(group string) (sum Progress) {
+	if group != "" {
+		return t.all.Progress(t.visibleGroup(group))
+	}
+	for _, group := range t.ownGroups() {
+		sum.Segments = sum.Segments.Plus(t.all.Progress(group).Segments)
+	}
+	return sum
+}
 
 func (t teamSource) Rollouts(group string) ([]RolloutRecord, error) {
 	return t.all.Rollouts(t.visibleGroup(group))
 }
 
-func (t teamSource) LeftBehind(group string, workers int) []LeftBehind {
-	return t.all.LeftBehind(t.visibleGroup(group), workers)
+func (t teamSource) LeftBehind(group string, workers int) (list []LeftBehind) {
+	if group != "" {
+		return t.all.LeftBehind(t.visibleGroup(group), workers)
+	}
+	for _, group := range t.ownGroups() {
+		list = append(list, t.all.LeftBehind(group, workers)...)
+	}
+	slices.SortStableFunc(list, func(a, b LeftBehind) int { return a.AlarmAt.Compare(b.AlarmAt) })
+	return list[:min(len(list), workers)]
 }
 
 func (t teamSource) Peer(k model.PeerKey) (Peer, error)   { return t.all.Peer(t.peer(k)) }

@@ -156,3 +156,19 @@ func TestHandOver_TheLastWorkerDoesNotWaitForACordonedOne(t *testing.T) {
 	c.wait(lastWorkerWait)
 	assert.Empty(t, c.list("a"))
 }
+
+func TestUncordon_BeginsNoRollout(t *testing.T) {
+	t.Parallel()
+	c := newCrew(t)
+	c.join("a", "s{1..4}")
+	c.join("b", "s{1..4}")
+	c.wait(choice.MaxRolloutPause + 1)
+	for _, id := range []string{"a", "b"} {
+		c.cordon(id)
+		c.settle()
+		c.uncordon(id)
+		c.wait(choice.SettleTime)
+		c.settle()
+	}
+	assert.Nil(t, c.draft.Rollouts.Newest(model.DefaultGroup))
+}

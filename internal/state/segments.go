@@ -24,6 +24,16 @@ const fewSubscriptions = 20
 // Total adds all segments.
 func (g Segments) Total() int32 { return g.New + g.Old + g.HandingOver + g.Down() }
 
+// Plus returns the sum with the segments of another group.
+func (g Segments) Plus(other Segments) Segments {
+	g.New += other.New
+	g.Old += other.Old
+	g.HandingOver += other.HandingOver
+	g.WithoutWorker += other.WithoutWorker
+	g.Faulty += other.Faulty
+	return g
+}
+
 // Down counts the subscriptions whose work is not being done or handed over.
 func (g Segments) Down() int32 { return g.WithoutWorker + g.Faulty }
 

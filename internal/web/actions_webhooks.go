@@ -13,9 +13,10 @@ import (
 // webhookConfirmation returns a confirmation about the webhook that the form names.
 func (f *form) webhookConfirmation(button, title string, effects ...any) (*confirmation, *webhook.Webhook, error) {
 	w, err := f.Webhooks.Get(f.values.Get(paramWebhook))
-	q := newConfirmation(button, textf(title, f.urlOf(&w)), w.ID, w.DisabledAt.String())
+	q := newConfirmation(button, textf(title, name(cmp.Or(w.Name, f.urlOf(&w)))), w.ID, w.DisabledAt.String())
 	q.Effects = nodes(effects...)
 	q.Facts = []views.Fact{
+		fact("URL", when(w.Name != "", name(f.urlOf(&w)))),
 		fact("State", f.endpointState(&w)), fact("Pending", w.Counts.Pending), fact("Description", name(w.Description)),
 	}
 	return q, &w, nameNotFound(err, "webhook")

@@ -113,16 +113,12 @@ func (p *screen) filter(placeholder string, controls ...string) node {
 	return views.FilterForm(f)
 }
 
-// keepsGroup reports whether clearing the filters keeps the group. It does on a group's tabs, and for a token that is
-// limited to some groups.
-func (p *screen) keepsGroup() bool { return p.reader.isLimited() || p.isInGroup() }
-
 func (p *screen) unfiltered() view {
-	return pick(p.keepsGroup(), p.inSameGroup(p.route), p.at(p.route))
+	return pick(p.isInGroup(), p.inSameGroup(p.route), p.at(p.route))
 }
 
 func (p *screen) filtered() bool {
-	return p.set(paramGroup, pick(p.keepsGroup(), "", p.group())).has(filterParams()...)
+	return p.set(paramGroup, pick(p.isInGroup(), "", p.group())).has(filterParams()...)
 }
 
 // peerQuery returns the query for the list of workers. It hides those that have ended, unless the URL has a filter.

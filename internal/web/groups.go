@@ -12,16 +12,10 @@ import (
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
 
-// groupsListed returns the summarised groups of the view. A token that is limited to some groups always gets all
-// of those.
-func (p *screen) groupsListed() []query.GroupSummary {
-	return pick(p.reader.isLimited(), p.sum.Groups, p.groups())
-}
-
-// rankedGroups returns a page of the groups that groupsListed samples.
+// rankedGroups returns a page of the view's groups.
 func (p *screen) rankedGroups(cursor string, onlyAlarmed bool) model.List[query.GroupSummary] {
 	list, err := p.Reader.RankedGroups(query.GroupQuery{
-		Group: pick(p.reader.isLimited(), "", p.group()), OnlyAlarmed: onlyAlarmed,
+		Group: p.group(), OnlyAlarmed: onlyAlarmed,
 		Page: model.Page{Limit: groupsShown, Cursor: p.get(cursor)},
 	})
 	p.failed(err)

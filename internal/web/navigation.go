@@ -15,8 +15,7 @@ func (p *screen) navigation() (tabs, pages []views.Link) {
 		if page.label == "" || p.reader.refusesPage(page, "") {
 			continue
 		}
-		// A token that is limited to some groups sees one group at a time, except on the first page.
-		href := p.url(p.at(page.path, paramGroup, pick(p.reader.isLimited() && page.path != "/", p.group(), "")))
+		href := p.url(p.at(page.path))
 		if len(tabs) == 0 || tabs[len(tabs)-1].Label != page.tab {
 			tabs = append(tabs, views.Link{Label: page.tab, Href: href, Current: page.tab == current})
 		}

@@ -27,7 +27,7 @@ func (p *screen) overview() []node {
 		return p.firstSteps()
 	}
 	p.isOverview = true
-	troubles := p.worstProblems(p.groupsListed(), false)
+	troubles := p.worstProblems(p.groups(), false)
 	if table, is := troubles.(*panel); is {
 		table.Columns = nil // a list fits the narrow column
 	}

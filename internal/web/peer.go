@@ -59,7 +59,12 @@ func (p *screen) labelLinks(x *query.Peer) node {
 }
 
 func (p *screen) labelLink(x *query.Peer, key string) node {
-	return p.linkTo(p.at("/peers", paramGroup, x.Group, paramLabel, key+"="+x.Labels[key]), name(x.Labels[key]))
+	return p.linkTo(p.withLabel(x, key), name(x.Labels[key]))
+}
+
+// withLabel returns the list of the group's workers that share a label with a worker.
+func (p *screen) withLabel(x *query.Peer, key string) view {
+	return p.at("/peers", paramGroup, x.Group, paramLabel, key+"="+x.Labels[key])
 }
 
 func (m renderTime) peerFacts(x *query.Peer) []views.Fact {

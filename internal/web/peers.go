@@ -87,7 +87,7 @@ func (p *screen) peerRow(x *query.Peer) views.Row {
 		cmp.Or(p.lastHeartbeat(x), dim("never")), all(p.drainTime(x), subline(inFlightText(x))),
 		span("subs", p.subscriptionLinks(x.Group, subs, 1)),
 		load,
-		span("ver tail", p.labelLink(x, model.VersionLabel)),
+		span("ver tail", p.linkTo(p.withLabel(x, model.VersionLabel), shortVersion(x.Labels[model.VersionLabel]))),
 		sparkNode(sparkline(x.Intervals, x.HeartbeatTimeout)),
 	)
 	r.Key = st.Key

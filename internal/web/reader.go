@@ -108,7 +108,12 @@ func (s *site) forbidGroup(w http.ResponseWriter, r *http.Request) {
 		"It is bound to the groups "+s.viewerOf(r).groups.String()+".")
 }
 
-// firstGroup returns the group to show if the URL names none and the token is limited to some groups.
+// canShowWholeTeam reports whether a team has several groups, and the page's data can be read for all of them.
+func (p *screen) canShowWholeTeam() bool {
+	return len(p.sum.Groups) > 1 && p.route != "/subscriptions" && p.route != "/rollouts" && !p.has(paramBy)
+}
+
+// firstGroup returns the group to show otherwise, if the URL names none.
 func (p *screen) firstGroup() string {
 	if len(p.sum.Groups) > 0 {
 		return p.sum.Groups[0].Group

@@ -124,8 +124,7 @@ func (s *site) show(w http.ResponseWriter, r *http.Request, page route, id strin
 	}
 	render := func(ctx context.Context) renderedPage {
 		p := s.screen(r, v)
-		// A user who is limited to some groups sees one group at a time.
-		if reader.isLimited() && id == "" && !v.has(paramGroup) {
+		if reader.isLimited() && id == "" && !v.has(paramGroup) && !p.canShowWholeTeam() {
 			p.setView(v.set(paramGroup, p.firstGroup()))
 		}
 		p.id = id

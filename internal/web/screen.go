@@ -177,7 +177,7 @@ func (p *screen) groupField(name, none string) views.Field {
 	if p.sum.TotalGroups > query.MaxGroups {
 		return views.Field{Name: name, Label: "Group", Max: "255"}
 	}
-	options := pick(none != "" && !p.reader.isLimited(), []string{"", none}, nil)
+	options := pick(none != "" && (!p.reader.isLimited() || len(p.sum.Groups) > 1), []string{"", none}, nil)
 	for _, group := range p.sum.GroupNames {
 		options = append(options, group, group)
 	}

@@ -178,13 +178,13 @@ func (c *scheduler) notBefore(d *state.Delivery) time.Time {
 	return alarmStateOf(c.v, d, d.AlarmKey, c.now).notBefore(c.v)
 }
 
-// nextMessage returns the next message about an alarm that is due, or nil. News goes before updates, and among the news
-// a group that is down goes first.
+// nextMessage returns the next message about an alarm that is due, or nil. A new alarm goes before an end, and an end
+// before an update. Among the new alarms, that of a group that is down goes first.
 func (c *scheduler) nextMessage() *sendStep {
 	if c.w.Format == "" {
 		return nil
 	}
-	var news, update *sendStep
+	var news, end, update *sendStep
 	for _, d := range waitingMessages(c.v, c.w) {
 		if c.waitFor(d.NextAttemptAt) {
 			continue
@@ -195,9 +195,11 @@ func (c *scheduler) nextMessage() *sendStep {
 			update = cmp.Or(update, &sendStep{Delivery: d})
 		case a.isDown(), a.IsAboutService():
 			return &sendStep{Delivery: d}
+		case a.hasEnded():
+			end = cmp.Or(end, &sendStep{Delivery: d})
 		default:
 			news = cmp.Or(news, &sendStep{Delivery: d})
 		}
 	}
-	return cmp.Or(news, update)
+	return cmp.Or(news, end, update)
 }

@@ -58,3 +58,18 @@ func TestNextMessage_APagerGetsEachGroupAndThoseThatAreDownFirst(t *testing.T) {
 		assert.Contains(t, lines[2], "partly is degraded")
 	})
 }
+
+func TestNextMessage_ANewAlarmGoesBeforeAnEarlierEnd(t *testing.T) {
+	t.Parallel()
+	withChannel(t, state.FormatTeams, func(t *testing.T, c *channel) {
+		c.serves("partly", "p-1")
+		c.alarms("first", 1)
+		c.after(2 * time.Second)
+		c.alarms("first", 0)
+		c.after(time.Second)
+		c.alarms("partly", 2)
+		lines := c.after(11 * time.Second)
+		require.Len(t, lines, 2)
+		assert.Contains(t, lines[1], "partly is degraded")
+	})
+}

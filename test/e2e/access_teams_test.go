@@ -100,6 +100,10 @@ func TestATeamSeesNothingOfAnotherGroup(t *testing.T) {
 	require.Greater(t, len(before), 100)
 	assert.Regexp(t, "(?s)billing.*orders|orders.*billing", words(before["/"]))
 	assert.Contains(t, before["/groups/orders"].text, "ours-placed")
+	for _, list := range []string{"/", "/peers", "/orphans", "/audit"} {
+		own := team.fetch(list, nil).text
+		assert.True(t, strings.Contains(own, "ours-") && strings.Contains(own, "also-"), "%s has both groups", list)
+	}
 
 	all.furnish("canary", "canary")
 	all.furnish("default", "canary")

@@ -35,7 +35,7 @@ func typeHint(at jsontext.Pointer, want, got jsontext.Kind) string {
 	case at == "" && got == '"':
 		return "; it is encoded as JSON twice, so encode it only once"
 	case at == "" && got == '[':
-		return "; send one object, and several heartbeats to /v1/heartbeats/batch"
+		return `; send one object, and several heartbeats as {"heartbeats": […]} to /v1/heartbeats/batch`
 	case want == '"' && (key == "timestamp" || strings.HasSuffix(key, "_at")):
 		return `; send the time as in "` + timestampExample + `"`
 	case want == '0' && strings.HasSuffix(key, "_seconds"):

@@ -132,12 +132,23 @@ func unlabelledSince(d *state.Draft, c state.FleetChange) (since time.Time) {
 	}
 	recent := func(at time.Time) bool { return d.Now.Sub(at) <= choice.MaxRolloutPause }
 	switch {
+	case c.BecameAvailable() && c.Before.Cordoned() && c.Before.Process() == c.After.Process(): // nothing has restarted
 	case c.BecameAvailable() && recent(f.DrainedAt):
 		return c.After.StartedAt
-	case c.Drained() && recent(f.JoinedAt) && c.Before.StartedAt.Before(f.JoinsSince):
+	case c.Drained() && recent(f.JoinedAt) && c.Before.StartedAt.Before(f.JoinsSince) && startedSince(d, &f):
 		return f.JoinsSince
 	}
 	return since
+}
+
+// startedSince reports whether the latest joins include a new process, and not only workers that were uncordoned.
+func startedSince(d *state.Draft, f *state.Fleet) bool {
+	for _, p := range d.Peers.All(f.Group) {
+		if !p.StartedAt.Before(f.JoinsSince) {
+			return true
+		}
+	}
+	return false
 }
 
 // unrecordedRollout finds a rollout that began under an older release, which kept no record of rollouts.
