@@ -87,7 +87,7 @@ func (p *screen) peerRow(x *query.Peer) views.Row {
 		cmp.Or(p.lastHeartbeat(x), dim("never")), all(p.drainTime(x), subline(inFlightText(x))),
 		span("subs", p.subscriptionLinks(x.Group, subs, 1)),
 		load,
-		span("ver tail", p.linkTo(p.withLabel(x, model.VersionLabel), shortVersion(x.Labels[model.VersionLabel]))),
+		p.workerVersion(x),
 		sparkNode(sparkline(x.Intervals, x.HeartbeatTimeout)),
 	)
 	r.Key = st.Key
@@ -202,6 +202,13 @@ func loadText(x *query.Peer) string {
 		return strconv.Itoa(len(x.Subscriptions)) + "/" + strconv.Itoa(x.Capacity)
 	}
 	return strconv.FormatFloat(loadFactor(x), 'f', pick(loadFactor(x) < 100, 2, 0), 64)
+}
+
+// workerVersion cuts a commit at its end if the column is too narrow, and any other version at its start.
+func (p *screen) workerVersion(x *query.Peer) node {
+	version := x.Labels[model.VersionLabel]
+	return span(pick(longHash.MatchString(version), "ver tail hash", "ver tail"),
+		p.linkTo(p.withLabel(x, model.VersionLabel), shortVersion(version)))
 }
 
 // labelTable renders a table that groups the workers by the values of a label.
