@@ -3,7 +3,7 @@
 # The build needs nothing but Go and the module proxy; the same sources and versions give the same bytes, for whatever
 # platform, without emulating it.
 # The builder without buildx defines none of the arguments for platforms, and builds for its own.
-FROM --platform=${BUILDPLATFORM:-linux} golang:1.26.8-bookworm AS build
+FROM --platform=${BUILDPLATFORM:-linux} golang:1.27.5-bookworm AS build
 WORKDIR /src
 COPY go.mod go.sum ./
 RUN go mod download

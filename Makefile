@@ -209,7 +209,7 @@ kubernetes-check: # The manifests, the guide, rollouts and failovers on a real c
 
 .PHONY: spring-check
 spring-check: # Applications on Spring Boot 3 and 4 use the built jars, and hand over in time, also on virtual threads
-	scripts/install default-jdk-headless maven curl java21
+	scripts/install default-jdk-headless maven curl
 	$(GO) test -tags clients,spring -count=1 -v -timeout 20m -run SpringBoot ./test/e2e/clients
 
 .PHONY: dist-test

@@ -8,3 +8,7 @@ output-options:
   name-normalizer: ToCamelCaseWithInitialisms
   # Pages for people, and the contract itself: nothing that a program calls.
   exclude-operation-ids: [getDocs, getDocsStyle, getOpenAPI, getMetrics]
+  # Leave out an optional field that is not set. The default would send null if the field is nullable.
+  struct-tags:
+    tags:
+      - {name: json, template: "{{.FieldName}}{{if .IsOptional}},omitempty{{end}}"}

@@ -34,7 +34,7 @@ const recorded = "testdata/original.jsonl"
 // original runs the worker in Python.
 func original(t *testing.T, args ...string) *exec.Cmd {
 	t.Helper()
-	python := program.SystemPython(t, "pika")
+	python := program.Built(t, "pika/bin/python")
 	cmd := exec.CommandContext(t.Context(), python, append([]string{"testdata/original.py"}, args...)...)
 	cmd.WaitDelay = time.Second
 	return cmd

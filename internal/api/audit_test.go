@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	json "github.com/go-json-experiment/json/v1"
+	"encoding/json"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 

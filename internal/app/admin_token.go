@@ -1,6 +1,7 @@
 package app
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"log/slog"
@@ -9,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/cenkalti/backoff/v5"
+	"github.com/cenkalti/backoff/v7"
 
 	"github.com/coordsvc/coordsvc/internal/auth"
 	"github.com/coordsvc/coordsvc/internal/transport/kube"
@@ -36,11 +37,16 @@ func adminToken(ctx context.Context, o *Options, log *slog.Logger) (string, erro
 		return "", err
 	}
 	defer api.Close() //nolint:errcheck // it cannot fail
-	return backoff.Retry(ctx, func() (string, error) { return storeAdminToken(ctx, api, o.Kubernetes.AdminSecret) },
+	store := func() (string, error) { return storeAdminToken(ctx, api, o.Kubernetes.AdminSecret) }
+	token, err := backoff.Retry(ctx, store,
 		backoff.WithMaxElapsedTime(adminTokenTimeout), backoff.WithBackOff(backoff.NewConstantBackOff(time.Second)),
 		backoff.WithNotify(func(err error, _ time.Duration) {
 			log.Info("waiting for the admin's token", "reason", err)
 		}))
+	if ended := backoff.AsRetryError(err); ended != nil {
+		return "", cmp.Or(context.Cause(ctx), ended.LastErr)
+	}
+	return token, nil
 }
 
 // storeAdminToken writes a new admin token into the Secret, unless it has one. If replicas start together, one wins and

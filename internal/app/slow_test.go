@@ -20,13 +20,14 @@ import (
 func TestNewServer_SlowClientsAreCutAtTheLimit(t *testing.T) {
 	t.Parallel()
 	const head = "POST / HTTP/1.1\r\nHost: service\r\nContent-Length: 10\r\n"
+	const linger = 500 * time.Millisecond // net/http waits so long after a response to a request that it has not read
 	for name, c := range map[string]struct {
 		sent  string
 		limit time.Duration
 	}{
 		"says nothing":          {"", readHeaderTimeout},
 		"never ends its header": {head, readHeaderTimeout},
-		"never ends its body":   {head + "\r\nhalf", readTimeout},
+		"never ends its body":   {head + "\r\nhalf", readTimeout + linger},
 		"asks nothing more":     {"GET / HTTP/1.1\r\nHost: service\r\n\r\n", idleTimeout},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -3,7 +3,7 @@ package auth
 import (
 	"regexp"
 
-	"go.yaml.in/yaml/v3"
+	"go.yaml.in/yaml/v4"
 )
 
 // Account grants rights to the pods that run as one Kubernetes ServiceAccount. Its Name is NAMESPACE/ACCOUNT.

@@ -14,7 +14,7 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"go.yaml.in/yaml/v3"
+	"go.yaml.in/yaml/v4"
 
 	"github.com/coordsvc/coordsvc/internal/model/plaintext"
 )

@@ -3,7 +3,7 @@ package auth
 import (
 	"fmt"
 
-	"go.yaml.in/yaml/v3"
+	"go.yaml.in/yaml/v4"
 )
 
 // pair is a key of a mapping with its value.

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"go.yaml.in/yaml/v3"
+	"go.yaml.in/yaml/v4"
 )
 
 // Identity grants rights to the callers whose OpenID Connect token has certain claims. Its Name describes those claims.

@@ -182,7 +182,7 @@ func TestImports_TheFoundationStandsOnLittle(t *testing.T) {
 			require.NoError(t, err)
 			first, _, _ := strings.Cut(name, "/")
 			ours := name == model || name == model+"/glob" || name == model+"/plaintext"
-			assert.True(t, !strings.Contains(first, ".") || name == "go.yaml.in/yaml/v3" || ours,
+			assert.True(t, !strings.Contains(first, ".") || name == "go.yaml.in/yaml/v4" || ours,
 				"%s imports %s", file, name)
 			assert.NotEqual(t, "math/rand", strings.TrimSuffix(name, "/v2"), "%s: tokens come from crypto/rand", file)
 		}

@@ -82,7 +82,7 @@ func TestLoad_ErrorsHaveTheLineAndARemedy(t *testing.T) {
 		"only the key":      {"tokens:\n", []string{"holds no token"}},
 		"an empty list":     {"tokens: []\n", []string{"holds no token"}},
 		"null":              {"---\n", []string{"holds no token"}},
-		"no YAML":           {"tokens: [", []string{"this is not YAML", "line 1"}},
+		"no YAML":           {"tokens: ]\n", []string{"this is not YAML", "line 1"}},
 		"an unknown anchor": {"tokens: *x\n", []string{"this is not YAML", "unknown anchor"}},
 		"two documents": {
 			list([2]string{}) + "---\n" + list([2]string{}), []string{"more than one document; keep one"},

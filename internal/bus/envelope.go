@@ -4,7 +4,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/go-json-experiment/json/jsontext"
+	"encoding/json/jsontext"
 	"github.com/google/uuid"
 
 	"github.com/coordsvc/coordsvc/internal/model"

@@ -11,7 +11,7 @@ import (
 	"slices"
 	"strings"
 
-	"go.yaml.in/yaml/v3"
+	"go.yaml.in/yaml/v4"
 )
 
 // setup has the objects of some files.
@@ -207,8 +207,8 @@ func appendUnless[T any](err error, list []T, item T) []T {
 func explainYAML(file string, err error) error {
 	text := strings.NewReplacer(
 		"into []cli.subscriptionItem", "into a list: [a, b]", "into []string", "into a list: [a, b]",
-		"cannot unmarshal !!seq into cli.workloadDocument", "this is a list; separate the objects with a line ---",
+		"cannot construct !!seq into cli.workloadDocument", "this is a list; separate the objects with a line ---",
 		"cli.workloadDocument", "a workload", "map[string]string", "names with values",
-		"yaml: unmarshal errors:\n  ", "", "yaml: ", "").Replace(err.Error())
+		"cannot construct", "cannot read", "construct errors: ", "", "yaml: ", "").Replace(err.Error())
 	return fmt.Errorf("%s: %s; see `coordsvc apply --help`", file, text)
 }

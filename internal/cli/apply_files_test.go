@@ -57,7 +57,7 @@ func TestSetupReader_NamesTheFileAndLineOfAMistake(t *testing.T) {
 		chat + "group: [orders]\n":        "a.yaml: line 3: a webhook has no setting group (did you mean groups?)",
 		chat + "groups:\n# - orders\n":    "a.yaml: line 3: groups is empty",
 		chat + "groups: ['${TOKEN}']\n":   "a.yaml: line 3: groups cannot have a variable",
-		chat + "groups: orders\n":         "a.yaml: line 3: cannot unmarshal !!str `orders` into a list",
+		chat + "groups: orders\n":         "a.yaml: line 3: cannot read !!str `orders` into a list",
 		chat + "headers: {A: ${TOKEN}}\n": "put a range or a variable in quotes",
 		chat + "---\n" + chat:             `a.yaml: line 4: the webhook "chat" appears twice`,
 		"name: chat\nurl: ${CHAT}\n":      "a.yaml: line 2: a webhook needs its name",

@@ -15,7 +15,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/cenkalti/backoff/v5"
+	"github.com/cenkalti/backoff/v7"
 
 	"github.com/coordsvc/coordsvc/internal/transport/certs"
 )
@@ -83,12 +83,16 @@ func (c *connection) retry(ctx context.Context, r request, read func(io.Reader) 
 	_, err := backoff.Retry(
 		ctx,
 		func() (struct{}, error) { return struct{}{}, c.tryReplicas(ctx, r, read) },
-		backoff.WithBackOff(
-			waits,
-		),
+		backoff.WithBackOff(waits),
 		backoff.WithMaxTries(uint(max(c.flags.retries, 0))+1),
 		backoff.WithMaxElapsedTime(0),
 	)
+	if ended := backoff.AsRetryError(err); ended != nil {
+		err = ended.Cause
+		if errors.Is(err, backoff.ErrPermanent) || errors.Is(err, backoff.ErrExhausted) {
+			err = ended.LastErr
+		}
+	}
 	if _, refused := errors.AsType[*apiError](err); err != nil && !refused && c.mayHaveChanged {
 		err = fmt.Errorf("%w; the request was sent, and may still take effect", err)
 	}
@@ -99,7 +103,7 @@ func (c *connection) retry(ctx context.Context, r request, read func(io.Reader) 
 func (c *connection) tryReplicas(ctx context.Context, r request, read func(io.Reader) error) (err error) {
 	for range c.servers {
 		err = c.attempt(ctx, c.servers[c.flags.current%len(c.servers)], r, read)
-		if _, final := errors.AsType[*backoff.PermanentError](err); err == nil || final {
+		if err == nil || errors.Is(err, backoff.ErrPermanent) {
 			return err
 		}
 		refused, is := errors.AsType[*apiError](err)
@@ -171,7 +175,7 @@ func (c *connection) attempt(ctx context.Context, server string, r request, read
 		if tooLong && refused.status == http.StatusTooManyRequests {
 			return backoff.Permanent(refused)
 		}
-		return errors.Join(refused, backoff.RetryAfter(seconds))
+		return backoff.RetryAfter(time.Duration(seconds)*time.Second, refused)
 	}
 	return refused
 }

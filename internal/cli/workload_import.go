@@ -11,7 +11,7 @@ import (
 	"strconv"
 	"time"
 
-	jsonv2 "github.com/go-json-experiment/json"
+	jsonv2 "encoding/json/v2"
 	"github.com/spf13/cobra"
 
 	"github.com/coordsvc/coordsvc/client/rest"

@@ -3,13 +3,12 @@ package cli
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"maps"
 	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
-	"go.yaml.in/yaml/v3"
+	"go.yaml.in/yaml/v4"
 
 	"github.com/coordsvc/coordsvc/client/rest"
 	"github.com/coordsvc/coordsvc/internal/model"
@@ -95,17 +94,24 @@ func readAssignments(args []string) (map[string]any, error) {
 		} else if i < 0 {
 			return nil, usageError("%w; see `coordsvc apply --help`", unknownSetting(key))
 		}
-		value, err := readSetting(&all[i], &yaml.Node{Kind: yaml.ScalarNode, Value: strings.TrimSpace(text)})
-		if _, wrongType := errors.AsType[*yaml.TypeError](err); wrongType {
-			wanted := "true or false"
-			if all[i].MostCount > 0 {
-				wanted = "a whole number"
+		var value any
+		if word := strings.TrimSpace(text); !slices.Contains([]string{"", "~", "null"}, strings.ToLower(word)) {
+			var err error
+			if value, err = readSetting(&all[i], &yaml.Node{Kind: yaml.ScalarNode, Value: word}); err != nil {
+				return nil, usageError("%s: %q is not %s", key, text, expectedValue(&all[i]))
 			}
-			return nil, usageError("%s: %q is not %s", key, text, wanted)
-		} else if err != nil {
-			return nil, usageError("%s: %q is not a duration such as 30s or 5m", key, text)
 		}
 		changes[all[i].APIKey()] = value
 	}
 	return changes, nil
+}
+
+func expectedValue(s *model.GroupSetting) string {
+	switch {
+	case s.IsDuration():
+		return "a duration such as 30s or 5m"
+	case s.MostCount > 0:
+		return "a whole number"
+	}
+	return "true or false"
 }

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"go.yaml.in/yaml/v3"
+	"go.yaml.in/yaml/v4"
 
 	"github.com/coordsvc/coordsvc/client/rest"
 	"github.com/coordsvc/coordsvc/internal/app"
@@ -137,7 +137,7 @@ type fileDuration float64
 func (d *fileDuration) UnmarshalYAML(node *yaml.Node) error {
 	length, err := parse.Length(node.Value)
 	if err != nil {
-		return fmt.Errorf("line %d: %q is not a duration such as 30s or 5m", node.Line, node.Value)
+		return fmt.Errorf("%q is not a duration such as 30s or 5m", node.Value)
 	}
 	*d = fileDuration(length.Seconds())
 	return nil

@@ -26,7 +26,7 @@ func auditFile(t *testing.T, d *state.Draft, file map[string]audit.TokenFileEntr
 		for _, r := range d.Audited {
 			c := r.Changes[0]
 			records = append(records,
-				fmt.Sprintf("%s %s@%s %s %s %s", r.Action, r.By, r.Address, c.Name, c.Before, c.After))
+				fmt.Sprintf("%s %s@%s %s %s %s", r.Action, r.By, r.Address, c.Name, []byte(c.Before), []byte(c.After)))
 		}
 	}
 	loaded := state.New()

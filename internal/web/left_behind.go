@@ -45,14 +45,9 @@ func (p *screen) leftBehindRow(left *query.LeftBehind) views.Row {
 	alarm := when(!left.Placed && !o.Status.NeedsPerson && left.AlarmAt.After(p.now),
 		textf("· alarm in {}", timeOf("deadline", left.AlarmAt, coarseAge(left.AlarmAt.Sub(p.now)))))
 	r := row(elementID("o", o.Group, o.InstanceID),
-		all(span("names", p.subscriptionLinks(o.Group, left.Names, 1)), span("when", p.orphanAge(o))),
+		all(span("names", p.subscriptionLinks(o.Group, left.Names, 1)), p.inGroup(o.Group), span("when", p.orphanAge(o))),
 		all(
-			p.inGroup(o.Group),
-			span(
-				"by",
-				textf(how, p.shortPeerLink(o.Group, o.InstanceID)),
-				span("dim unbroken", alarm),
-			),
+			span("by", textf(how, p.shortPeerLink(o.Group, o.InstanceID)), span("dim unbroken", alarm)),
 			when(!left.Placed, p.takeoverActions(left)),
 		),
 	)

@@ -10,10 +10,11 @@ import (
 	"regexp"
 	"strings"
 
-	"github.com/yuin/goldmark"
-	"github.com/yuin/goldmark/ast"
-	"github.com/yuin/goldmark/extension"
-	mdtext "github.com/yuin/goldmark/text"
+	"github.com/yuin/goldmark/v2/ast"
+	"github.com/yuin/goldmark/v2/extension"
+	"github.com/yuin/goldmark/v2/parser"
+	mdhtml "github.com/yuin/goldmark/v2/renderer/html"
+	mdtext "github.com/yuin/goldmark/v2/text"
 
 	"github.com/coordsvc/coordsvc"
 	"github.com/coordsvc/coordsvc/docs"
@@ -65,27 +66,26 @@ func renderManual(name string) (title, body string, _ error) {
 	if err != nil {
 		return "", "", err
 	}
-	markdown := goldmark.New(goldmark.WithExtensions(extension.Table))
-	page := markdown.Parser().Parse(mdtext.NewReader(source))
+	page := parser.New(parser.WithExtensions(extension.NewTableParser())).Parse(source)
 	var outside []*ast.Link
 	_ = ast.Walk(page, func(n ast.Node, entering bool) (ast.WalkStatus, error) { // it never fails
 		switch n := n.(type) {
 		case *ast.Heading:
-			words := string(n.Lines().Value(source))
+			words := string(n.Source()[0].Bytes(source))
 			title = cmp.Or(title, words)
-			n.SetAttributeString("id", anchorOf(words))
+			n.SetAttribute("id", mdtext.NewMultiLineValue(anchorOf(words), mdtext.IdentityDecoder))
 		case *ast.Link:
-			if entering && !isServed(name, string(n.Destination)) {
+			if entering && !isServed(name, n.Destination.Value(source)) {
 				outside = append(outside, n)
 			}
 		}
 		return ast.WalkContinue, nil
 	})
 	for _, link := range outside {
-		replaceLinkWithPath(link, resolveLink(name, string(link.Destination)))
+		replaceLinkWithPath(link, resolveLink(name, link.Destination.Value(source)))
 	}
 	var html bytes.Buffer
-	err = markdown.Renderer().Render(&html, source, page)
+	err = mdhtml.New(mdhtml.WithExtensions(extension.NewTableHTMLRenderer())).Render(&html, source, page)
 	// Make the blocks that scroll sideways reachable by keyboard.
 	focusable := strings.NewReplacer("<pre>", `<pre tabindex="0">`, "<table>", `<table tabindex="0">`)
 	return title, focusable.Replace(html.String()), err
@@ -113,7 +113,7 @@ func isServed(page, link string) bool {
 func replaceLinkWithPath(link *ast.Link, file string) {
 	parent := link.Parent()
 	for link.HasChildren() {
-		parent.InsertBefore(parent, link, link.FirstChild())
+		parent.InsertBefore(link, link.FirstChild())
 	}
-	parent.ReplaceChild(parent, link, ast.NewString([]byte(" ("+file+" in the source)")))
+	parent.ReplaceChild(link, ast.NewText(mdtext.NewSingleLineValue(" ("+file+" in the source)", mdtext.IdentityDecoder)))
 }

@@ -25,8 +25,6 @@ has_package() {
 	procps) on_path pgrep ;;
 	qemu-user-static) on_path qemu-aarch64-static ;;
 	prometheus) on_path prometheus && on_path promtool ;;
-	# Debian's packages go to Debian's Python, which is not always the first in PATH.
-	python3-pika | python3-pip) /usr/bin/python3 -c "import ${1#python3-}" 2>/dev/null || return 1 ;;
 	rabbitmq-server) [[ -x /usr/lib/rabbitmq/bin/rabbitmq-server ]] ;;
 	*) return 2 ;;
 	esac

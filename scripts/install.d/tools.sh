@@ -16,7 +16,7 @@ describe() {
 		;;
 	# These two cannot read the packages of a newer Go than the one that built them.
 	apidiff) recipe=(go_tool compat golang.org/x/exp/cmd/apidiff "$(go env GOVERSION)") inputs=("${compat[@]}") ;;
-	golangci-lint) from="conda-forge, or $from" recipe=(linter 2.12.2 "$(go env GOVERSION)") ;;
+	golangci-lint) from="conda-forge, or $from" recipe=(linter 2.16.0 "$(go env GOVERSION)") ;;
 	consul)
 		from="compiled with Go, which takes about 3 minutes on two cores" recipe=(consul)
 		while read -r file; do inputs+=("$file"); done < <(find internal/tools/consul -type f | sort)
@@ -27,8 +27,11 @@ describe() {
 	mkdocs) from=PyPI inputs=(internal/tools/site/requirements.txt) && recipe=(venv "${inputs[0]}") ;;
 	celery) from=PyPI inputs=(test/e2e/testdata/celery/requirements.txt) && recipe=(venv "${inputs[0]}") ;;
 	psycopg) from=PyPI inputs=(test/load/testdata/steps/requirements.txt) && recipe=(venv "${inputs[0]}") ;;
-	python313) from="PyPI, and conda-forge without python3.13" recipe=(python313) inputs=("$requirements"-*.txt) ;;
-	generators/python) from=PyPI recipe=(python_generator) inputs=(test/e2e/clients/python/requirements.txt) ;;
+	pika) from=PyPI inputs=(internal/amqpbus/testdata/requirements.txt) && recipe=(venv "${inputs[0]}") ;;
+	eventsource) from="PyPI, and conda-forge" recipe=(eventsource "$(<.python-version)") inputs=("$requirements"-*.txt) ;;
+	generators/python)
+		from=PyPI recipe=(python_generator "$(python3 --version)") inputs=(test/e2e/clients/python/requirements.txt)
+		;;
 	node) from=npm recipe=(node_modules clients/typescript) inputs=(clients/typescript/package*.json) ;;
 	generators/typescript)
 		from=npm recipe=(node_modules test/e2e/clients/typescript) inputs=(test/e2e/clients/typescript/package*.json)
@@ -39,15 +42,15 @@ describe() {
 		from="Maven Central" # the server needs two libraries that the client does not
 		recipe=(jars org.apache.zookeeper:zookeeper:3.8.4 io.dropwizard.metrics:metrics-core:4.1.12.1 org.xerial.snappy:snappy-java:1.1.10.5)
 		;;
-	japicmp) from="Maven Central" recipe=(japicmp 0.23.1) ;;
+	japicmp) from="Maven Central" recipe=(japicmp 1.1.0) ;;
 	rabbitmq) from=conda-forge recipe=(conda rabbitmq-server=4.2.5) ;;
 	kubernetes) from=conda-forge recipe=(conda kubernetes-server=1.34.3 etcd) ;;
 	kubernetes-tools) from=conda-forge recipe=(conda kubernetes-client=1.34.3 kubernetes-helm=4) ;;
 	goreleaser) from=conda-forge recipe=(conda goreleaser=2.11.2) ;;
 	actionlint) from=conda-forge recipe=(conda actionlint=1.7.12) ;;
-	java21) from=conda-forge recipe=(conda openjdk=21) ;;
 	*) return 1 ;;
 	esac
+	[[ ${recipe[0]} != venv ]] || inputs+=(.python-version)
 }
 
 # Unoptimised programs compile a third faster. They share the optimised standard library with the service.
@@ -99,13 +102,13 @@ venv() {
 	pip_install "$out/bin/python" --no-compile -r "$1"
 }
 
-# python313 is for eventsource-py. pyenv offers a version only if it is named.
-python313() {
-	PYENV_VERSION=3.13 python3.13 -m venv "$out" 2>/dev/null || { rm -rf "$out" && conda python=3.13 pip; }
+# eventsource VERSION needs that Python: eventsource-py uses orjson, whose wheels for Python 3.15 need glibc 2.39.
+eventsource() {
+	"python$1" -m venv "$out" 2>/dev/null || { rm -rf "$out" && conda "python=$1" pip; }
 	pip_install "$out/bin/python" --no-compile -r clients/python/requirements-eventsource.txt
 }
 
-python_generator() { pip_install /usr/bin/python3 --target "$out" -r test/e2e/clients/python/requirements.txt; }
+python_generator() { pip_install python3 --target "$out" -r test/e2e/clients/python/requirements.txt; }
 
 node_modules() {
 	mkdir "$out"

@@ -169,7 +169,7 @@ func TestAProgramInheritsDescriptorsAndNohupThroughTheAgent(t *testing.T) {
 
 func TestAnAgentPassesOnOnlyATerminalThatItHas(t *testing.T) {
 	t.Parallel()
-	out, err := exec.CommandContext(t.Context(), program.SystemPython(t), "testdata/terminal.py", binary,
+	out, err := exec.CommandContext(t.Context(), program.Python(t), "testdata/terminal.py", binary,
 		serve(t, t.TempDir()).url).CombinedOutput()
 	assert.NoError(t, err, "%s", out)
 }

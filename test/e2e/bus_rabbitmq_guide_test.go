@@ -26,7 +26,7 @@ func TestTheWorkerOfTheGuideToRabbitMQLivesADay(t *testing.T) {
 	rabbit := rabbitMQOf(t)
 	c := onBoth(t, rabbit, 1, "--heartbeat-timeout", "10s")
 	s := c.replicas[0]
-	python := program.SystemPython(t, "pika")
+	python := program.Built(t, "pika/bin/python")
 	cmd := exec.CommandContext(t.Context(), python, "../../deploy/examples/python/rabbitmq_worker.py")
 	broker, err := url.Parse(rabbit.URL(1))
 	require.NoError(t, err)

@@ -95,7 +95,7 @@ func (t *tenants) end() {
 
 func (t *tenants) startPython(b *testing.B, _ int) {
 	b.Helper()
-	cmd := exec.CommandContext(b.Context(), program.SystemPython(b), "-B", "testdata/tenants.py")
+	cmd := exec.CommandContext(b.Context(), program.Python(b), "-B", "testdata/tenants.py")
 	cmd.Env = append(os.Environ(), "COORDSVC_SERVER=http://"+t.service.address,
 		"PYTHONPATH="+program.Path(b, "clients/python/src"))
 	out, err := cmd.StdoutPipe()

@@ -8,16 +8,17 @@ import (
 	"testing"
 )
 
-// SystemPython returns the Python of the operating system, or leaves the test out if that lacks one of the modules.
-func SystemPython(tb testing.TB, modules ...string) string {
+// Python returns the interpreter that python3 starts in the checkout, or leaves the test out. A version manager's
+// shim would choose another one in another directory, and would stand between a test and its worker's signals.
+func Python(tb testing.TB) string {
 	tb.Helper()
-	python := Need(tb, "/usr/bin/python3")
-	for _, module := range modules {
-		if exec.CommandContext(tb.Context(), python, "-c", "import "+module).Run() != nil { //nolint:gosec // the tests name the modules
-			LeaveOut(tb, "the module "+module+" of "+python)
-		}
+	cmd := exec.CommandContext(tb.Context(), Need(tb, "python3"), "-c", "import sys; print(sys.executable, end='')") //nolint:gosec // a fixed name
+	cmd.Dir = Path(tb, ".")
+	out, err := cmd.Output()
+	if err != nil {
+		tb.Fatal("python3:", err)
 	}
-	return python
+	return string(out)
 }
 
 // ToolsPython returns the Python that has the linters and pytest, or leaves the test out.
@@ -29,7 +30,7 @@ func ToolsPython(tb testing.TB) string {
 // EventsourcePython returns the Python that also has eventsource-py, or leaves the test out.
 func EventsourcePython(tb testing.TB) string {
 	tb.Helper()
-	return Built(tb, "python313/bin/python")
+	return Built(tb, "eventsource/bin/python")
 }
 
 // Pytest runs some of the Python package's own tests against this build of the service.

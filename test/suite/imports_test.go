@@ -20,7 +20,7 @@ func TestTheGoClientAndItsTestsNeedFewModules(t *testing.T) {
 	ours := list("{{if and .Module .Module.Main}}{{.ImportPath}}{{end}}", "./client/...")
 	modules := list("{{with .Module}}{{if not .Main}}{{.Path}}{{end}}{{end}}", append([]string{"-test"}, ours...)...)
 	assert.ElementsMatch(t, []string{
-		"github.com/apapsch/go-jsonmerge/v2", "github.com/cenkalti/backoff/v5", "github.com/google/uuid",
+		"github.com/apapsch/go-jsonmerge/v2", "github.com/cenkalti/backoff/v7", "github.com/google/uuid",
 		"github.com/oapi-codegen/runtime", "golang.org/x/text",
 		// Only the tests need these.
 		"github.com/stretchr/testify", "go.uber.org/goleak", "go.yaml.in/yaml/v3", "pgregory.net/rapid",

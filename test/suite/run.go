@@ -132,9 +132,7 @@ func (s stage) testFlags() []string {
 		flags = append(flags, "-count=1", "-shuffle=on")
 	}
 	if s.race {
-		// Before Go 1.27, the timers of a synctest bubble share one context of the race detector. If two threads fire
-		// them at once, the detector crashes (golang/go#78156). It still finds races on one thread.
-		flags = append(flags, "-race", "-cpu=1")
+		flags = append(flags, "-race")
 	}
 	return append(flags, strings.Fields(s.flags)...)
 }

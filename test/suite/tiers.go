@@ -92,16 +92,16 @@ func tagged(tag string) func(test) bool {
 
 const compatNeeds = "postgresql redis-server openssl procps curl nodejs npm default-jdk-headless maven consul zookeeper " +
 	"etcd kubernetes kubernetes-tools node python golangci-lint oasdiff apidiff japicmp " +
-	"python3-pip generators/python baseline"
+	"generators/python baseline"
 
 func tiers() []tier {
 	const (
 		all     = "./..."
 		engines = "postgresql pgbouncer rabbitmq rabbitmq-server redis-server maven default-jdk-headless openssl " +
-			"procps curl haproxy nginx prometheus amqp-tools python3-pika celery consul kafka zookeeper etcd kubernetes " +
-			"python313"
-		clients = "nodejs npm default-jdk-headless maven libpostgresql-jdbc-java python3-pip openssl curl postgresql " +
-			"haproxy procps consul node python python313 generators/python generators/typescript baseline"
+			"procps curl haproxy nginx prometheus amqp-tools pika celery consul kafka zookeeper etcd kubernetes " +
+			"eventsource"
+		clients = "nodejs npm default-jdk-headless maven libpostgresql-jdbc-java openssl curl postgresql " +
+			"haproxy procps consul node python eventsource generators/python generators/typescript baseline"
 		browser = "chromium-headless-shell curl consul nodejs npm issuer"
 	)
 	return []tier{

@@ -4,12 +4,12 @@ runs:
   using: composite
   steps:
     - uses: actions/setup-go@v6
-      with: {go-version: "1.26", check-latest: true, cache-dependency-path: "**/go.sum"}
+      with: {go-version: "1.27", check-latest: true, cache-dependency-path: "**/go.sum"}
     - uses: actions/setup-python@v6
-      with: {python-version: "3.11"}
+      with: {python-version-file: .python-version}
     - uses: actions/setup-node@v6
-      with: {node-version: "20"}
+      with: {node-version: "26"}
     - uses: actions/setup-java@v5
-      with: {distribution: temurin, java-version: "17"}
+      with: {distribution: temurin, java-version: "25"}
     - uses: mamba-org/setup-micromamba@v3
       with: {init-shell: none}

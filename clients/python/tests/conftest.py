@@ -29,7 +29,7 @@ collect_ignore = [] if importlib.util.find_spec("eventsource") else ["eventsourc
 
 def pytest_terminal_summary(terminalreporter, config):
     if collect_ignore and "tests/eventsource_py" not in (config.getoption("ignore") or []):
-        terminalreporter.write_line("left out: eventsource-py, which needs Python 3.13, is not installed")
+        terminalreporter.write_line("left out: eventsource-py is not installed")
 
 
 def eventually(condition):

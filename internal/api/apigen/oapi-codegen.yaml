@@ -10,3 +10,7 @@ output-options:
   overlay: {path: overlay.yaml}
   # Keep the types of errors, which no response refers to after the overlay.
   skip-prune: true
+  # Leave out an optional field that is not set. The default would send null if the field is nullable.
+  struct-tags:
+    tags:
+      - {name: json, template: "{{.FieldName}}{{if .IsOptional}},omitempty{{end}}"}

@@ -3,8 +3,8 @@ package wire
 import (
 	"net/http"
 
-	"github.com/go-json-experiment/json"
-	"github.com/go-json-experiment/json/jsontext"
+	"encoding/json/v2"
+	"encoding/json/jsontext"
 )
 
 // WriteProblem writes an RFC 9457 problem response. It is for requests that are rejected before they reach a handler of

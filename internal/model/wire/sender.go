@@ -3,7 +3,7 @@ package wire
 import (
 	"bytes"
 
-	"github.com/go-json-experiment/json/jsontext"
+	"encoding/json/jsontext"
 
 	"github.com/coordsvc/coordsvc/internal/model"
 )

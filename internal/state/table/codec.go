@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"fmt"
 
-	jsonv1 "github.com/go-json-experiment/json/v1"
+	jsonv1 "encoding/json"
 	"github.com/klauspost/compress/zstd"
 )
 

@@ -5,4 +5,6 @@
 // reach the type, even through a private field or an inlined function. So the types here are not generic, their field
 // is an interface, and no method is inlined. An interface with methods would hide the B-tree too, but each key and
 // each loop's body would then move to the heap.
+//
+// It uses version 1 of the library, because version 2 allocates the key of every lookup.
 package tree

@@ -1,6 +1,6 @@
 module github.com/coordsvc/coordsvc/internal/tools/consul
 
-go 1.26.0
+go 1.27.0
 
 require (
 	github.com/hashicorp/consul v1.14.11

@@ -1,6 +1,6 @@
 module github.com/coordsvc/coordsvc/internal/tools/dist
 
-go 1.26.0
+go 1.27.0
 
 tool github.com/CycloneDX/cyclonedx-gomod/cmd/cyclonedx-gomod
 

@@ -39,10 +39,10 @@ func TestThePythonPackageWorksWithEventsource(t *testing.T) {
 		"tests/test_examples.py::test_the_examples_of_the_readme_run_and_end_in_silence")
 }
 
-func TestThePythonPackageBuildsAndInstallsFromGitOnTheSystemsPython(t *testing.T) {
+func TestThePythonPackageBuildsAndInstallsFromGit(t *testing.T) {
 	t.Parallel()
 	program.Need(t, "git")
-	python, tools := program.SystemPython(t, "pip"), program.EventsourcePython(t)
+	python, tools := program.Python(t), program.EventsourcePython(t)
 	repository, site := t.TempDir(), t.TempDir()
 	copied := filepath.Join(repository, "clients", "python")
 	require.NoError(t, os.CopyFS(copied, os.DirFS(pythonPackage)))

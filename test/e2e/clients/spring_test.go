@@ -26,7 +26,7 @@ func TestSpringBootApplicationsHandOverInTime(t *testing.T) {
 	in(t, jars, "sh", "-euc", `
 		ls coordsvc-client-*-sources.jar coordsvc-client-*-javadoc.jar coordsvc-spring-*-sources.jar
 	`+string(blocks(t, root+"/docs/details/packages.md", "bash")[0]))
-	for _, version := range []string{"3.5.16", "4.2.0"} {
+	for _, version := range []string{"3.5.16", "4.2.1"} {
 		t.Run(version, func(t *testing.T) {
 			project := t.TempDir()
 			in(t, ".", "cp", "-R", "testdata/spring/.", project)
@@ -34,9 +34,7 @@ func TestSpringBootApplicationsHandOverInTime(t *testing.T) {
 			jar := project + "/target/app-1.jar"
 			t.Run("platform threads", func(t *testing.T) { checkSpring(t, "Thread", program.Java("-jar", jar)) })
 			t.Run("virtual threads", func(t *testing.T) {
-				java := program.Java("-jar", jar, "--spring.threads.virtual.enabled=true")
-				java[0] = program.Built(t, "java21/bin/java")
-				checkSpring(t, "VirtualThread", java)
+				checkSpring(t, "VirtualThread", program.Java("-jar", jar, "--spring.threads.virtual.enabled=true"))
 			})
 		})
 	}

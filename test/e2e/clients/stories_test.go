@@ -50,7 +50,7 @@ var ourClients = map[string]func(t *testing.T, kind string) []string{
 
 func pythonWorker(t *testing.T, source, kind string) []string {
 	t.Helper()
-	python := program.SystemPython(t)
+	python := program.Python(t)
 	return []string{"env", "PYTHONPATH=" + source + "/src", python, "-W", "error", stories + "worker.py", kind}
 }
 

@@ -51,7 +51,7 @@ func TestEveryClientsCrashAtAHandlersStartIsNoticedEarly(t *testing.T) {
 
 // On a busy machine, this worker could get too little processor time to retry too often.
 func TestWorkerCheckNamesAWorkerThatRetriesAtOnce(t *testing.T) {
-	worker := []string{program.SystemPython(t), "testdata/careless.py", "no-backoff"}
+	worker := []string{program.Python(t), "testdata/careless.py", "no-backoff"}
 	report, code := workerCheck(t, []string{"--story", "outage"}, worker)
 	assert.Equal(t, 1, code)
 	assert.Contains(t, report, "FAIL  outage: it sent")

@@ -53,7 +53,7 @@ func TestWorkerCheckNamesWhatAPlacedWorkerGotWrong(t *testing.T) {
 		t.Run(story, func(t *testing.T) {
 			t.Parallel()
 			report, code := workerCheck(t, []string{"--strict", "--story", story},
-				[]string{program.SystemPython(t), "testdata/careless.py", "placed", c.mistake})
+				[]string{program.Python(t), "testdata/careless.py", "placed", c.mistake})
 			assert.Equal(t, 1, code)
 			assert.Contains(t, report, c.want)
 		})
@@ -74,7 +74,7 @@ func TestWorkerCheckNamesWhatAWorkerGotWrong(t *testing.T) {
 	} {
 		t.Run(mistakes, func(t *testing.T) {
 			t.Parallel()
-			args := append([]string{program.SystemPython(t), "testdata/careless.py"}, strings.Fields(mistakes)...)
+			args := append([]string{program.Python(t), "testdata/careless.py"}, strings.Fields(mistakes)...)
 			report, code := workerCheck(t, []string{basicStories}, args)
 			assert.Equal(t, 1, code)
 			for _, line := range want {

@@ -19,7 +19,7 @@ var claimingWorkers = map[string]func(*testing.T) command{
 	},
 	"agent": func(t *testing.T) command {
 		t.Helper()
-		python, agent := program.SystemPython(t), program.Current(t)
+		python, agent := program.Python(t), program.Current(t)
 		return func(server, id string) []string {
 			return []string{
 				agent, "agent", "--server", server, "--instance-id", id, "--stop-on-lost", "--",
@@ -41,7 +41,7 @@ func onGeneratedPython(t *testing.T, name string) (interpreter, script string) {
 	t.Helper()
 	program.Need(t, "java")
 	program.Built(t, "generators/python")
-	return program.SystemPython(t), generatedPython.path(t, name)
+	return program.Python(t), generatedPython.path(t, name)
 }
 
 func onGeneratedTypeScript(t *testing.T, name string) (interpreter, script string) {

@@ -28,7 +28,7 @@ func buildPrograms(t *testing.T) *programs {
 	t.Helper()
 	dir := t.TempDir()
 	p := &programs{
-		coordsvc: program.Current(t), goWorker: filepath.Join(dir, "goworker"), python: program.SystemPython(t),
+		coordsvc: program.Current(t), goWorker: filepath.Join(dir, "goworker"), python: program.Python(t),
 		classes: dir, env: []string{"PYTHONPATH=" + program.Path(t, "clients/python/src")},
 	}
 	build := exec.CommandContext(t.Context(), "go", "build", "-buildvcs=false", "-o", p.goWorker, "./testdata/goworker")

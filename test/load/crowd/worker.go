@@ -11,7 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/go-json-experiment/json"
+	"encoding/json/v2"
 )
 
 // Worker follows the service's lists with one held heartbeat at a time. It sends what package client sends, but its

@@ -107,7 +107,6 @@ final class Transport {
   /** The timeout covers the body too, unlike the request's own. */
   HttpResponse<String> send(HttpRequest.Builder request, double timeout)
       throws IOException, InterruptedException {
-    // In Java 17, an interrupt does not end a connect.
     request.timeout(Duration.ofNanos(Time.nanos(timeout)));
     // sendAsync would answer on the common pool, which a handler's parallel stream can fill.
     Future<HttpResponse<String>> answer =
