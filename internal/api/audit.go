@@ -2,9 +2,8 @@ package api
 
 import (
 	"context"
-	"net/http"
-
 	"encoding/json"
+	"net/http"
 
 	"github.com/coordsvc/coordsvc/internal/api/apigen"
 	"github.com/coordsvc/coordsvc/internal/auth"

@@ -1,12 +1,12 @@
 package api
 
 import (
+	"encoding/json/jsontext"
 	"math"
 	"net/http"
 	"strings"
 	"testing"
 
-	"encoding/json/jsontext"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 

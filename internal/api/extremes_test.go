@@ -73,15 +73,16 @@ func with(in any, path []string, value any) any {
 	if len(path) == 0 {
 		return value
 	}
-	if path[0] == "[]" {
+	key, rest := path[0], path[1:]
+	if key == "[]" {
 		elements, _ := in.([]any)
-		return []any{with(append(elements, nil)[0], path[1:], value)}
+		return []any{with(append(elements, nil)[0], rest, value)}
 	}
 	object := map[string]any{}
 	if old, is := in.(map[string]any); is {
 		maps.Copy(object, old)
 	}
-	object[path[0]] = with(object[path[0]], path[1:], value)
+	object[key] = with(object[key], rest, value)
 	return object
 }
 

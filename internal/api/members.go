@@ -2,9 +2,8 @@ package api
 
 import (
 	"context"
-	"strconv"
-
 	"encoding/json/jsontext"
+	"strconv"
 
 	"github.com/coordsvc/coordsvc/internal/api/apigen"
 	"github.com/coordsvc/coordsvc/internal/model"

@@ -1,15 +1,14 @@
 package api
 
 import (
+	"encoding/json/jsontext"
+	"encoding/json/v2"
 	"maps"
 	"net/http"
 	"net/url"
 	"slices"
 	"strconv"
 	"strings"
-
-	"encoding/json/v2"
-	"encoding/json/jsontext"
 
 	"github.com/coordsvc/coordsvc/internal/api/contract"
 	"github.com/coordsvc/coordsvc/internal/auth"

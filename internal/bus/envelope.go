@@ -1,10 +1,10 @@
 package bus
 
 import (
+	"encoding/json/jsontext"
 	"strings"
 	"time"
 
-	"encoding/json/jsontext"
 	"github.com/google/uuid"
 
 	"github.com/coordsvc/coordsvc/internal/model"

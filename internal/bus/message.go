@@ -2,10 +2,9 @@ package bus
 
 import (
 	"bytes"
-	"slices"
-
-	"encoding/json/v2"
 	"encoding/json/jsontext"
+	"encoding/json/v2"
+	"slices"
 
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/model/plaintext"

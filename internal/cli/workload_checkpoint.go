@@ -8,7 +8,6 @@ import (
 	"net/url"
 	"time"
 
-	"encoding/json/jsontext"
 	"github.com/spf13/cobra"
 
 	"github.com/coordsvc/coordsvc/client/rest"
@@ -107,7 +106,7 @@ func checkpointTable(all ...decoded[rest.Checkpoint]) table {
 }
 
 func checkpointText(raw *json.RawMessage) string {
-	value := jsontext.Value(*cmp.Or(raw, new(json.RawMessage))).Clone()
+	value := cmp.Or(raw, new(json.RawMessage)).Clone()
 	_ = value.Format() // it undoes the API's escapes for HTML, and fails only without a value
 	return string(value)
 }

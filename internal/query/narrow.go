@@ -196,9 +196,12 @@ func (t teamSource) LabelCounts(group, label string, limit int) ([]LabelCount, i
 func (t teamSource) Lags(group string, limit int) []Lag {
 	return t.all.Lags(t.visibleGroup(group), limit)
 }
+
 func (t teamSource) Names(group string) ([]string, error) { return t.all.Names(t.visibleGroup(group)) }
-func (t teamSource) LastHour(group string) Hour           { return t.all.LastHour(t.visibleGroup(group)) }
-func (t teamSource) Causes(group string) []Cause          { return t.all.Causes(t.visibleGroup(group)) }
+
+func (t teamSource) LastHour(group string) Hour { return t.all.LastHour(t.visibleGroup(group)) }
+
+func (t teamSource) Causes(group string) []Cause { return t.all.Causes(t.visibleGroup(group)) }
 
 // ownGroups returns the team's groups that exist.
 func (t teamSource) ownGroups() []string { return t.Summary().GroupNames }

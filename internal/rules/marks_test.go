@@ -339,7 +339,7 @@ func TestFillWorker_OldWorkerSkipsRetriesForTheNewVersion(t *testing.T) {
 		x := *c.record("s")
 		x.Retired = true // an evaluation would clear it
 		d.PutPlacement(x.Name(), &x)
-		for range d.DirtyPlacements() { //nolint:revive // only the worker is to be queued
+		for range d.DirtyPlacements() { // only the worker is to be queued
 		}
 		d.EnqueueWorker(c.peer("old").Name())
 		c.rules.Placement().Place(d)

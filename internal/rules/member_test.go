@@ -143,7 +143,7 @@ func TestMarkAllDirty_PlacesAMemberThatTheLastLeaderOnlyStored(t *testing.T) {
 	c := servingMember(t)
 	require.NoError(t, c.entry(func(d *state.Draft) error {
 		c.storeMember(d, model.Member{Subscription: "t-2"})
-		for range d.DirtyPlacements() { //nolint:revive // the queue is lost with its leader
+		for range d.DirtyPlacements() { // the queue is lost with its leader
 		}
 		d.EnqueueAll()
 		return nil

@@ -9,8 +9,6 @@ import (
 	"strings"
 	"time"
 
-	jsonv1 "encoding/json"
-
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/state/table"
 )
@@ -54,7 +52,7 @@ func (e *Event) UnmarshalJSON(text []byte) error {
 		Event   json.RawMessage `json:"event"`
 		Skipped int             `json:"skipped"`
 	}
-	if err := jsonv1.Unmarshal(text, &stored); err != nil {
+	if err := json.Unmarshal(text, &stored); err != nil {
 		return err
 	}
 	var fields struct {
@@ -66,7 +64,7 @@ func (e *Event) UnmarshalJSON(text []byte) error {
 			InstanceID string `json:"instance_id"`
 		} `json:"data"`
 	}
-	if err := jsonv1.Unmarshal(stored.Event, &fields); err != nil {
+	if err := json.Unmarshal(stored.Event, &fields); err != nil {
 		return err
 	}
 	*e = Event{

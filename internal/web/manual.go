@@ -115,5 +115,6 @@ func replaceLinkWithPath(link *ast.Link, file string) {
 	for link.HasChildren() {
 		parent.InsertBefore(link, link.FirstChild())
 	}
-	parent.ReplaceChild(link, ast.NewText(mdtext.NewSingleLineValue(" ("+file+" in the source)", mdtext.IdentityDecoder)))
+	where := mdtext.NewSingleLineValue(" ("+file+" in the source)", mdtext.IdentityDecoder)
+	parent.ReplaceChild(link, ast.NewText(where))
 }

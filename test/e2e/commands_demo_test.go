@@ -48,7 +48,7 @@ func TestTheDemonstrationJoinsAServiceAndLeavesItClean(t *testing.T) {
 	require.Len(t, items(t, s.get("/v1/webhooks")), 1)
 	began := time.Now()
 	require.NoError(t, cmd.Process.Signal(syscall.SIGINT))
-	for range printed { //nolint:revive // until the output ends
+	for range printed { // until the output ends
 	}
 	require.NoError(t, cmd.Wait(), "Ctrl-C is a clean end")
 	timed.Within(t, "from Ctrl-C to the end", time.Since(began), 5*time.Second)

@@ -51,7 +51,7 @@ func TestAWorkerThatIsAskedToDrainLeaves(t *testing.T) {
 	require.NoError(t, err)
 	assert.Equal(t, http.StatusConflict, status, "%v", refused)
 	require.NoError(t, cmd.Process.Signal(syscall.SIGINT))
-	for range printed { //nolint:revive // until the output ends
+	for range printed { // until the output ends
 	}
 	require.NoError(t, cmd.Wait())
 }

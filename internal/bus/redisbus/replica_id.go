@@ -1,10 +1,9 @@
 package redisbus
 
 import (
+	"encoding/json/jsontext"
 	"strconv"
 	"strings"
-
-	"encoding/json/jsontext"
 
 	"github.com/coordsvc/coordsvc/internal/bus"
 )

@@ -2,6 +2,7 @@ package wire
 
 import (
 	"encoding/json"
+	"encoding/json/jsontext"
 	"errors"
 	"maps"
 	"reflect"
@@ -9,7 +10,6 @@ import (
 	"strings"
 	"testing"
 
-	"encoding/json/jsontext"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 

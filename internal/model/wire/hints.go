@@ -2,10 +2,9 @@ package wire
 
 import (
 	"bytes"
+	"encoding/json/jsontext"
 	"strings"
 	"unicode/utf8"
-
-	"encoding/json/jsontext"
 )
 
 // The JSON parser only says what is wrong at which byte. The functions in this file add a hint on how to fix it.

@@ -1,10 +1,9 @@
 package wire
 
 import (
-	"net/http"
-
-	"encoding/json/v2"
 	"encoding/json/jsontext"
+	"encoding/json/v2"
+	"net/http"
 )
 
 // WriteProblem writes an RFC 9457 problem response. It is for requests that are rejected before they reach a handler of

@@ -2,12 +2,11 @@ package wire
 
 import (
 	"bytes"
+	"encoding/json/jsontext"
 	"iter"
 	"reflect"
 	"slices"
 	"strings"
-
-	"encoding/json/jsontext"
 )
 
 // The stock JSON encoders of some languages write a value in another form than the contract asks for. A worker's

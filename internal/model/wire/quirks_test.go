@@ -72,7 +72,7 @@ func TestDecodeHeartbeat_WarnsOfAVersionThatIsNoLabel(t *testing.T) {
 		`{"instance_id":"a","version":"v2"}`:                    {versionBesideLabels},
 		`{"instance_id":"a","version":2,"labels":{"zone":"a"}}`: {versionBesideLabels},
 		`{"version":"v2","labels":{"version":"v2"}}`:            nil,
-		`{"version":null}`:                                      nil,
+		`{"version":null}`: nil,
 	} {
 		var hb model.Heartbeat
 		require.NoError(t, DecodeHeartbeat([]byte(sent), &hb))

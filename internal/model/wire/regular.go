@@ -1,11 +1,10 @@
 package wire
 
 import (
+	"encoding/json/jsontext"
+	"encoding/json/v2"
 	"slices"
 	"sync"
-
-	"encoding/json/v2"
-	"encoding/json/jsontext"
 
 	"github.com/coordsvc/coordsvc/internal/model"
 )

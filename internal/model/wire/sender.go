@@ -2,7 +2,6 @@ package wire
 
 import (
 	"bytes"
-
 	"encoding/json/jsontext"
 
 	"github.com/coordsvc/coordsvc/internal/model"

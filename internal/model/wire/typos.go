@@ -3,15 +3,14 @@ package wire
 import (
 	"bytes"
 	"cmp"
+	"encoding/json/jsontext"
+	"encoding/json/v2"
 	"errors"
 	"maps"
 	"reflect"
 	"slices"
 	"strings"
 	"sync"
-
-	"encoding/json/v2"
-	"encoding/json/jsontext"
 
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/model/spelling"

@@ -1,11 +1,10 @@
 package wire
 
 import (
+	"encoding/json/jsontext"
+	"encoding/json/v2"
 	"errors"
 	"fmt"
-
-	"encoding/json/v2"
-	"encoding/json/jsontext"
 
 	"github.com/coordsvc/coordsvc/internal/model"
 )

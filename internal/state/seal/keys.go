@@ -105,7 +105,7 @@ func (k Keys) Seal(name string, value []byte) []byte {
 	if k.ID() == None {
 		return value
 	}
-	return k.all[0].aead.Seal([]byte(magic+k.ID()), nil, value, []byte(name))
+	return k.all[0].aead.Seal([]byte(magic+k.ID()), nil, value, []byte(name)) //nolint:gosec // it draws its own nonce
 }
 
 // IDOf names the key that a value was sealed with, or is None.

@@ -2,9 +2,9 @@ package table
 
 import (
 	"bytes"
+	"encoding/json"
 	"fmt"
 
-	jsonv1 "encoding/json"
 	"github.com/klauspost/compress/zstd"
 )
 
@@ -42,7 +42,7 @@ func marshal(record any) []byte {
 	if own, is := record.(Marshaler); is {
 		return own.MarshalRecord()
 	}
-	value, err := jsonv1.Marshal(record) // produces the same output as encoding/json, but faster
+	value, err := json.Marshal(record)
 	if err != nil {
 		panic(fmt.Sprintf("encode %T: %v", record, err)) // a bug in the rule that built the record
 	}

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	jsonv2 "encoding/json/v2"
 	jsonv1 "encoding/json"
+	jsonv2 "encoding/json/v2"
 )
 
 // A newer version may have stored JSON fields that this version does not know, and they must survive a downgrade. So a

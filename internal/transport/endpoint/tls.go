@@ -92,7 +92,7 @@ func dialTLS(ctx context.Context, network, address string, config *tls.Config) (
 // name.
 func acceptAnyOf(config *tls.Config, names []string) {
 	config.ServerName = names[0]
-	config.InsecureSkipVerify = true
+	config.InsecureSkipVerify = true //nolint:gosec // the next line verifies instead
 	config.VerifyConnection = func(s tls.ConnectionState) error {
 		shown := s.PeerCertificates[0]
 		named := slices.IndexFunc(names, func(name string) bool { return shown.VerifyHostname(name) == nil })

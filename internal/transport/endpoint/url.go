@@ -138,7 +138,7 @@ func (u *URL) CheckParameters(known ...string) error {
 
 // Addresses returns the hosts with their ports. The order is random, so a host that hangs cannot stop every attempt.
 func (u *URL) Addresses(defaultPort string) (addresses []string) {
-	for _, i := range rand.Perm(len(u.Hosts)) {
+	for _, i := range rand.Perm(len(u.Hosts)) { //nolint:gosec // the order is no secret
 		host := url.URL{Host: u.Hosts[i]}
 		addresses = append(addresses, net.JoinHostPort(host.Hostname(), cmp.Or(host.Port(), defaultPort)))
 	}

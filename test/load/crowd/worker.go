@@ -3,6 +3,7 @@ package crowd
 import (
 	"bufio"
 	"context"
+	"encoding/json/v2"
 	"fmt"
 	"io"
 	"net"
@@ -10,8 +11,6 @@ import (
 	"slices"
 	"sync/atomic"
 	"time"
-
-	"encoding/json/v2"
 )
 
 // Worker follows the service's lists with one held heartbeat at a time. It sends what package client sends, but its

@@ -104,7 +104,7 @@ class Checkpoint:
             if self._has_saved and (self._sequence == 0 or self._refusal):
                 self._change()
 
-    def go_on_from(self, own: "Checkpoint") -> None:
+    def go_on_from(self, own: Checkpoint) -> None:
         """Take the value of this process's run that was cut off."""
         self.text = own.text
         self._has_saved = True

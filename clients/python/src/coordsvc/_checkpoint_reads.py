@@ -56,7 +56,7 @@ class CheckpointReads:
         _warn_of_ambiguity()
         return self._merged
 
-    def after_save(self, value: Any) -> "CheckpointReads":
+    def after_save(self, value: Any) -> CheckpointReads:
         """Return the reads that follow a save. The step may go on changing the saved copy, and save it again."""
         following = CheckpointReads()
         following._before_save = self if self._has(value) else self._before_save
@@ -124,7 +124,7 @@ def _merge(saved: Any, ours: Any, theirs: Any) -> Any:
         if len(theirs) < size:
             ours[:size] = theirs
         elif len(ours) >= size:
-            ours[:size] = map(_merge, saved, ours, theirs)
+            ours[:size] = map(_merge, saved, ours, theirs, strict=False)
         ours.extend(theirs[size:])
         return ours
     return theirs

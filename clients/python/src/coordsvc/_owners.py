@@ -30,7 +30,7 @@ def shard_of(key: str, pattern: str) -> str:
     return prefix + str(number).zfill(max(len(first), len(last)) if padded else 1) + suffix
 
 
-def watch_owners(**where: Unpack[Where]) -> "Owners":
+def watch_owners(**where: Unpack[Where]) -> Owners:
     """Follow a group's owners in the background, until `close`. Its workers must set the label "address"."""
     return Owners(where)
 

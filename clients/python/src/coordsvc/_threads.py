@@ -6,9 +6,7 @@ import contextlib
 import threading
 import time
 from collections.abc import Callable
-from typing import Any, TypeVar
-
-T = TypeVar("T")
+from typing import Any
 
 
 def clock() -> float:
@@ -18,7 +16,7 @@ def clock() -> float:
     return time.monotonic()
 
 
-def in_thread(name: str, function: Callable[[], T]) -> concurrent.futures.Future[T]:
+def in_thread[T](name: str, function: Callable[[], T]) -> concurrent.futures.Future[T]:
     """Call a function on a new daemon thread. asyncio.to_thread would queue behind the program's own jobs."""
     future: concurrent.futures.Future[T] = concurrent.futures.Future()
     future.set_running_or_notify_cancel()

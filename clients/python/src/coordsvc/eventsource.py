@@ -37,7 +37,7 @@ __all__ = [
     "transaction",
 ]
 
-_current: contextvars.ContextVar["_Projection"] = contextvars.ContextVar("coordsvc_projection")
+_current: contextvars.ContextVar[_Projection] = contextvars.ContextVar("coordsvc_projection")
 
 
 async def run_projections(
