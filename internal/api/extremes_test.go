@@ -73,7 +73,7 @@ func with(in any, path []string, value any) any {
 	if len(path) == 0 {
 		return value
 	}
-	key, rest := path[0], path[1:]
+	key, rest := path[0], path[1:] //nolint:gosec // the path is not empty
 	if key == "[]" {
 		elements, _ := in.([]any)
 		return []any{with(append(elements, nil)[0], rest, value)}
