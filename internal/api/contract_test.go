@@ -50,8 +50,8 @@ func TestEventTypes_TheContractKnowsEveryEvent(t *testing.T) {
 func fieldsOf(v any) func(yield func(reflect.StructField) bool) {
 	typ := reflect.TypeOf(v)
 	return func(yield func(reflect.StructField) bool) {
-		for i := range typ.NumField() {
-			if !yield(typ.Field(i)) {
+		for field := range typ.Fields() {
+			if !yield(field) {
 				return
 			}
 		}

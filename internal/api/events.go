@@ -66,7 +66,7 @@ func eventBody(e query.JournalEntry) json.RawMessage { return e.Raw }
 
 // wantsStream reports whether an Accept header prefers an event stream to JSON.
 func wantsStream(accept []string) bool {
-	for _, part := range strings.Split(strings.Join(accept, ","), ",") {
+	for part := range strings.SplitSeq(strings.Join(accept, ","), ",") {
 		kind, params, _ := strings.Cut(part, ";")
 		switch strings.ToLower(strings.TrimSpace(kind)) {
 		case "text/event-stream":

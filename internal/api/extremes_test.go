@@ -213,7 +213,7 @@ func (x *extremist) checkWorks(operations []operation) {
 			x.send(&operations[i], nil)
 		}
 	}
-	for _, path := range strings.Fields("/ /peers /drains /orphans /subscriptions /subscriptions/x /events /peers/" + x.peer) {
+	for path := range strings.FieldsSeq("/ /peers /drains /orphans /subscriptions /subscriptions/x /events /peers/" + x.peer) {
 		page := httptest.NewRecorder()
 		request := httptest.NewRequestWithContext(x.t.Context(), http.MethodGet, path+"?group=orders", nil)
 		x.pages.ServeHTTP(page, request)

@@ -102,19 +102,16 @@ func (k *errorMapping) errorResponse(err error) errorResponse {
 	}
 	out := newErrorResponse(k.slug, detail)
 	out.retryAfter = k.retryAfter
-	var wrong *model.InvalidError
-	if errors.As(err, &wrong) {
+	if wrong, ok := errors.AsType[*model.InvalidError](err); ok {
 		out = newErrorResponse(k.slug, fieldsText(wrong.Fields)).withErrors(wrong.Fields)
 	}
-	var refused *model.ClaimRefusedError
-	if errors.As(err, &refused) {
+	if refused, ok := errors.AsType[*model.ClaimRefusedError](err); ok {
 		if refused.Holder != "" {
 			out.problem.Holder = &refused.Holder
 		}
 		out.retryAfter = max(out.retryAfter, refused.RetryAfter)
 	}
-	var lost *model.NotHolderError
-	if errors.As(err, &lost) {
+	if lost, ok := errors.AsType[*model.NotHolderError](err); ok {
 		out.problem.Holder = orNull(lost.Holder())
 	}
 	return out

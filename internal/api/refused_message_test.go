@@ -54,7 +54,7 @@ func TestNoteRefusal_KeepsAFewWorkersWithoutARecordAndCreatesNoGroup(t *testing.
 	t.Parallel()
 	h := start(t)
 	h.want(200, "POST", "/v1/heartbeats", `{"group":"g","instance_id":"w"}`)
-	for _, id := range strings.Split("abcdefghijkl", "") {
+	for id := range strings.SplitSeq("abcdefghijkl", "") {
 		h.want(200, "POST", "/v1/heartbeats/batch", `{"heartbeats":[{"group":"g","instance_id":"`+id+`","labels":[1]},`+
 			`{"group":"new","instance_id":"w","labels":[1]}]}`)
 	}

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"maps"
 	"net"
 	"net/http"
 	"net/http/httptest"
@@ -198,17 +199,13 @@ func TestRun_LimitsReachTheParts(t *testing.T) {
 	s := start(t, o)
 	heartbeat := func(id string, extra map[string]any) int {
 		body := map[string]any{"instance_id": id}
-		for k, v := range extra {
-			body[k] = v
-		}
+		maps.Copy(body, extra)
 		status, _ := s.call(http.MethodPost, "/v1/heartbeats", body)
 		return status
 	}
 	shutdown := func(extra map[string]any) int {
 		body := map[string]any{"instance_id": "w1", "intent": "graceful"}
-		for k, v := range extra {
-			body[k] = v
-		}
+		maps.Copy(body, extra)
 		status, _ := s.call(http.MethodPost, "/v1/shutdowns", body)
 		return status
 	}

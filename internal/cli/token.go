@@ -172,8 +172,7 @@ Otherwise they stay, so check their added_by in the output of webhook list -o js
 
 // tokenError gives an error in the user's input the exit code for wrong usage. It leaves other errors as they are.
 func tokenError(err error) error {
-	var invalid *auth.InvalidError
-	if errors.As(err, &invalid) {
+	if _, ok := errors.AsType[*auth.InvalidError](err); ok {
 		return &exitError{exitUsage, err}
 	}
 	return err

@@ -109,8 +109,7 @@ type idField struct{ pointer, value string }
 func (c *Coordinator) checkIDs(ids ...idField) error {
 	all := &model.InvalidError{}
 	for _, i := range ids {
-		var wrong *model.InvalidError
-		if errors.As(c.opts.Limits.CheckID(i.pointer, i.value), &wrong) {
+		if wrong, ok := errors.AsType[*model.InvalidError](c.opts.Limits.CheckID(i.pointer, i.value)); ok {
 			all.Fields = append(all.Fields, wrong.Fields...)
 		}
 	}

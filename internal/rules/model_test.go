@@ -201,8 +201,7 @@ func (m *naive) tryClaim(w *world, sub, id string) {
 			model.SubscriptionKey{Group: model.DefaultGroup, Subscription: sub}, id)
 		return err
 	})
-	var held *model.ClaimRefusedError
-	if errors.As(err, &held) {
+	if held, ok := errors.AsType[*model.ClaimRefusedError](err); ok {
 		if err = held.Reason; errors.Is(err, model.ErrClaimDelayed) { // its former owner flaps
 			require.False(w.t, m.served(sub))
 			return

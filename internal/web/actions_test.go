@@ -353,7 +353,7 @@ func TestResult_AResultIsToldOnceAndByAPageOnly(t *testing.T) {
 	set := w.Header().Get("Set-Cookie")
 	assert.Contains(t, set, "HttpOnly")
 	assert.Contains(t, set, "SameSite=Strict")
-	cookie := strings.Split(set, ";")[0]
+	cookie, _, _ := strings.Cut(set, ";")
 	part := get(t, h, "/peers", "Cookie", cookie, "X-Live", "1")
 	assert.NotContains(t, part.Body.String(), `id="result"`)
 	assert.Empty(t, part.Header().Get("Set-Cookie"), "an update leaves it to the page")

@@ -86,7 +86,7 @@ func TestNavigation_HasTheServicesTabsOrThoseOfAGroup(t *testing.T) {
 
 func TestWorkerColours_DifferWhileThereAreEnough(t *testing.T) {
 	var track query.Track
-	for _, id := range strings.Fields("a b c d e f a") {
+	for id := range strings.FieldsSeq("a b c d e f a") {
 		track.Spans = append(track.Spans, query.Span{Kind: query.SpanRun, Run: runOn(id, "", "", "")})
 	}
 	colours := workerColours(&query.Timeline{Tracks: []query.Track{track, track}})
@@ -95,7 +95,7 @@ func TestWorkerColours_DifferWhileThereAreEnough(t *testing.T) {
 
 func TestWorstProblems_LinksToTheGroupsThatItOmits(t *testing.T) {
 	withCrew(t, func(t *testing.T, c *crew) {
-		for _, group := range strings.Fields("a b c d e f g") {
+		for group := range strings.FieldsSeq("a b c d e f g") {
 			w := model.DefaultWorkload(group)
 			w.Subscriptions = []string{"mail"}
 			c.must(c.Declare(t.Context(), w, coordinator.DeclareOptions{}))

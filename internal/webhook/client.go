@@ -210,8 +210,7 @@ func explainTimeout(ctx context.Context, err, timeout error) error {
 
 // errorText returns an error's text without the URL that net/http adds, because that may contain credentials.
 func errorText(err error) string {
-	var wrapped *url.Error
-	if errors.As(err, &wrapped) {
+	if wrapped, ok := errors.AsType[*url.Error](err); ok {
 		err = wrapped.Err
 	}
 	if errors.As(err, new(x509.UnknownAuthorityError)) {

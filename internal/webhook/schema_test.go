@@ -34,8 +34,6 @@ func compileSchema(t *testing.T) *jsonschema.Schema {
 	return schema
 }
 
-func pointer[T any](v T) *T { return &v }
-
 // exampleEvents has one full event of every type.
 func exampleEvents() []model.Event {
 	at := time.Date(2026, 12, 1, 12, 0, 0, 250_000_000, time.UTC)
@@ -47,8 +45,8 @@ func exampleEvents() []model.Event {
 	leaving := with(peer, func(d *model.EventData) {
 		d.Status, d.PreviousStatus, d.Intent = model.StatusDraining, model.StatusHealthy,
 			model.IntentPreemption
-		d.Deadline, d.LastSeen, d.InFlightCount = pointer(at.Add(30*time.Second)), pointer(at.Add(-2*time.Second)),
-			pointer(int64(4))
+		d.Deadline, d.LastSeen, d.InFlightCount = new(at.Add(30*time.Second)), new(at.Add(-2*time.Second)),
+			new(int64(4))
 		d.Subscriptions, d.Metadata = []string{"orders.eu", "orders.us"}, json.RawMessage(`{"node":"n-12"}`)
 	})
 	orphan := with(leaving, func(d *model.EventData) {
@@ -58,15 +56,15 @@ func exampleEvents() []model.Event {
 	})
 	assigned := with(peer, func(d *model.EventData) {
 		d.Incarnation = ""
-		d.AssignmentID, d.SourceInstanceID, d.Priority, d.Subscriptions = "asg_1", "worker-1", pointer(int64(5)),
+		d.AssignmentID, d.SourceInstanceID, d.Priority, d.Subscriptions = "asg_1", "worker-1", new(int64(5)),
 			[]string{"orders.us"}
 	})
 	mass := model.EventData{
-		Group: "orders", Epoch: 3, StaleCount: 6, PeerCount: 10, DelayedUntil: pointer(at.Add(15 * time.Second)),
+		Group: "orders", Epoch: 3, StaleCount: 6, PeerCount: 10, DelayedUntil: new(at.Add(15 * time.Second)),
 	}
 	status := func(now, before model.Status) model.EventData {
 		return with(peer, func(d *model.EventData) {
-			d.Status, d.PreviousStatus, d.LastSeen = now, before, pointer(at)
+			d.Status, d.PreviousStatus, d.LastSeen = now, before, new(at)
 		})
 	}
 	about := func(reason string) model.EventData {
@@ -87,12 +85,12 @@ func exampleEvents() []model.Event {
 			d.Incarnations = []string{"pod-5f2c", "pod-9a01"}
 		}),
 		model.EventPeerStuck: with(peer, func(d *model.EventData) {
-			d.Status, d.InFlightCount, d.Progress, d.ProgressAt = model.StatusHealthy, pointer(int64(3)),
-				pointer(int64(120934)), pointer(at.Add(-5*time.Minute))
+			d.Status, d.InFlightCount, d.Progress, d.ProgressAt = model.StatusHealthy, new(int64(3)),
+				new(int64(120934)), new(at.Add(-5*time.Minute))
 		}),
 		model.EventPeerStuckEnded: with(peer, func(d *model.EventData) {
-			d.Status, d.InFlightCount, d.Progress = model.StatusHealthy, pointer(int64(3)),
-				pointer(int64(120935))
+			d.Status, d.InFlightCount, d.Progress = model.StatusHealthy, new(int64(3)),
+				new(int64(120935))
 		}),
 		model.EventPeerFlapping: with(peer, func(d *model.EventData) {
 			d.Status, d.Swings = model.StatusHealthy, 3
@@ -129,7 +127,7 @@ func exampleEvents() []model.Event {
 		model.EventSubscriptionResumed:  about("operator"),
 		model.EventSubscriptionStalled: {
 			Group: "orders", Epoch: 3, InstanceID: "worker-7", Subscription: "orders.eu", BehindSeconds: 312.5,
-			Position: pointer(int64(1042)), ProgressAt: pointer(at.Add(-5 * time.Minute)),
+			Position: new(int64(1042)), ProgressAt: new(at.Add(-5 * time.Minute)),
 		},
 		model.EventSubscriptionStallEnded: {
 			Group: "orders", Epoch: 3, InstanceID: "worker-7", Subscription: "orders.eu",

@@ -119,7 +119,7 @@ func kubernetesCopy(t *testing.T, _ program.Release) storeCopy {
 		save: func(file string) {
 			all := items(t, k.Call(t, http.MethodGet, secrets, nil))
 			for _, secret := range all {
-				for _, assigned := range strings.Fields("creationTimestamp managedFields namespace resourceVersion uid") {
+				for assigned := range strings.FieldsSeq("creationTimestamp managedFields namespace resourceVersion uid") {
 					delete(secret["metadata"].(object), assigned)
 				}
 			}

@@ -68,8 +68,7 @@ func wrap(t *testing.T, server, id, script string, args ...string) *wrapped {
 		}
 		close(w.lines)
 		err := w.cmd.Wait()
-		var exit *exec.ExitError
-		if errors.As(err, &exit) {
+		if exit, ok := errors.AsType[*exec.ExitError](err); ok {
 			w.code = exit.ExitCode()
 		}
 	}()

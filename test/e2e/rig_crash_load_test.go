@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"net/http"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -267,10 +268,8 @@ func field(path, name string, values ...any) func(s *service) error {
 		if status != http.StatusOK {
 			return fmt.Errorf("GET %s: %d %v", path, status, answer)
 		}
-		for _, v := range values {
-			if answer[name] == v {
-				return nil
-			}
+		if slices.Contains(values, answer[name]) {
+			return nil
 		}
 		return fmt.Errorf("GET %s: %s is %v, want one of %v", path, name, answer[name], values)
 	}

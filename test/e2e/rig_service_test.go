@@ -10,6 +10,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"net/http"
 	"net/url"
 	"os"
@@ -148,8 +149,7 @@ func (s *service) follow(pipe io.Reader, up chan<- string) {
 		s.mu.Unlock()
 	}
 	err := s.cmd.Wait()
-	var exit *exec.ExitError
-	if errors.As(err, &exit) {
+	if exit, ok := errors.AsType[*exec.ExitError](err); ok {
 		s.code = exit.ExitCode()
 	}
 }
@@ -278,9 +278,7 @@ func (s *service) beat(id string, fields object) object {
 }
 
 func with(base, more object) object {
-	for k, v := range more {
-		base[k] = v
-	}
+	maps.Copy(base, more)
 	return base
 }
 

@@ -2,6 +2,7 @@ package settings
 
 import (
 	"log/slog"
+	"maps"
 	"net/netip"
 	"os"
 	"path/filepath"
@@ -21,9 +22,7 @@ func load(t *testing.T, file string, environ []string, flags map[string]string) 
 	t.Helper()
 	if file != "" {
 		withFile := map[string]string{"config": writeFile(t, file)}
-		for k, v := range flags {
-			withFile[k] = v
-		}
+		maps.Copy(withFile, flags)
 		flags = withFile
 	}
 	l := &loader{all: settings(), flags: flags, environ: environ}

@@ -155,10 +155,8 @@ public final class Coordsvc {
     Range range =
         Range.parse(pattern)
             .filter(r -> r.first() <= r.last())
-            .orElseThrow(
-                () ->
-                    new IllegalArgumentException(
-                        pattern + " is not a range such as shard-{0..23}"));
+            .orElseThrow(() ->
+                new IllegalArgumentException(pattern + " is not a range such as shard-{0..23}"));
     try {
       byte[] hash =
           MessageDigest.getInstance("SHA-256").digest(key.getBytes(StandardCharsets.UTF_8));

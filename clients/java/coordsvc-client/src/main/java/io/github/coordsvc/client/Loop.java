@@ -44,11 +44,10 @@ final class Loop {
   /** Passes a request's answer, or else its failure, to the loop's thread. */
   void onAnswer(
       CompletableFuture<Fields> request, Consumer<Fields> answered, Consumer<Throwable> failed) {
-    request.whenComplete(
-        (answer, failure) -> {
-          Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
-          post(cause == null ? () -> answered.accept(answer) : () -> failed.accept(cause));
-        });
+    request.whenComplete((answer, failure) -> {
+      Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
+      post(cause == null ? () -> answered.accept(answer) : () -> failed.accept(cause));
+    });
   }
 
   private void run() {

@@ -83,10 +83,9 @@ public final class Members {
       throws InterruptedException {
     String prefix =
         Range.prefixOfOpen(pattern)
-            .orElseThrow(
-                () ->
-                    new IllegalArgumentException(
-                        pattern + " is not an open range such as tenant-{..}"));
+            .orElseThrow(() ->
+                new IllegalArgumentException(
+                    pattern + " is not an open range such as tenant-{..}"));
     List<Map<String, Object>> wanted = new ArrayList<>();
     Map<String, RuntimeException> invalid = new LinkedHashMap<>();
     for (String name : table.keySet()) {

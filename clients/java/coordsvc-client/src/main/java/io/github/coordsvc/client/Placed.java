@@ -172,10 +172,8 @@ final class Placed implements Work {
     outbox.follow(reply, stops);
     failed
         .entrySet()
-        .removeIf(
-            f ->
-                !grants.containsKey(f.getKey())
-                    || grants.get(f.getKey()).token != f.getValue().token);
+        .removeIf(f ->
+            !grants.containsKey(f.getKey()) || grants.get(f.getKey()).token != f.getValue().token);
   }
 
   private Grant withConfig(Fields grant) {

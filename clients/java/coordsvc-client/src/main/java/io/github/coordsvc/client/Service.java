@@ -145,16 +145,15 @@ final class Service {
 
   private static void inBackground(
       Callable<Fields> ask, CompletableFuture<Fields> answer, Consumer<Exception> failed) {
-    Background.REQUESTS.execute(
-        () -> {
-          try {
-            answer.complete(ask.call());
-          } catch (Exception e) {
-            failed.accept(e);
-          } catch (OutOfMemoryError e) {
-            failed.accept(new UnreachableException(e.toString(), 0));
-          }
-        });
+    Background.REQUESTS.execute(() -> {
+      try {
+        answer.complete(ask.call());
+      } catch (Exception e) {
+        failed.accept(e);
+      } catch (OutOfMemoryError e) {
+        failed.accept(new UnreachableException(e.toString(), 0));
+      }
+    });
   }
 
   private static UnreachableException joined(List<UnreachableException> failures) {

@@ -458,9 +458,7 @@ public final class Share {
   private synchronized boolean isExiting() {
     return thread != null
         && Stream.of(thread.getStackTrace())
-            .anyMatch(
-                f ->
-                    f.getClassName().equals("java.lang.Runtime")
-                        && f.getMethodName().equals("exit"));
+            .anyMatch(f ->
+                f.getClassName().equals("java.lang.Runtime") && f.getMethodName().equals("exit"));
   }
 }

@@ -27,11 +27,10 @@ public final class Worker implements AutoCloseable {
     ThreadFactory threads = settings.threads;
     ThreadFactory marked =
         handler ->
-            threads.newThread(
-                () -> {
-                  inHandler.set(true);
-                  handler.run();
-                });
+            threads.newThread(() -> {
+              inHandler.set(true);
+              handler.run();
+            });
     Placed.Limits limits = new Placed.Limits(settings.capacity, settings.atOnce, settings.grace);
     placed = new Placed(member, settings.offers.copy(), limits, marked, readiness);
   }

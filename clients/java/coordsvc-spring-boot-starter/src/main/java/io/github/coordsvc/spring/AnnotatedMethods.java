@@ -35,20 +35,19 @@ final class AnnotatedMethods {
         continue;
       }
       annotated(type)
-          .forEach(
-              (method, subscription) -> {
-                String every = beans.resolveEmbeddedValue(subscription.every()).strip();
-                String timeout = beans.resolveEmbeddedValue(subscription.timeout()).strip();
-                Handler handler =
-                    handler(beans.getBean(bean), method, every, timeout, subscription.atOnce());
-                for (String given : subscription.value()) {
-                  String names = beans.resolveEmbeddedValue(given);
-                  found.add(
-                      subscription.staged()
-                          ? w -> w.serveStaged(names, handler)
-                          : w -> w.serve(names, handler));
-                }
-              });
+          .forEach((method, subscription) -> {
+            String every = beans.resolveEmbeddedValue(subscription.every()).strip();
+            String timeout = beans.resolveEmbeddedValue(subscription.timeout()).strip();
+            Handler handler =
+                handler(beans.getBean(bean), method, every, timeout, subscription.atOnce());
+            for (String given : subscription.value()) {
+              String names = beans.resolveEmbeddedValue(given);
+              found.add(
+                  subscription.staged()
+                      ? w -> w.serveStaged(names, handler)
+                      : w -> w.serve(names, handler));
+            }
+          });
     }
     return found;
   }

@@ -39,13 +39,11 @@ class CheckpointTest {
             "checkpoint.offsets has the key 0", Map.of("offsets", Map.of(0, 10)),
             "checkpoint.seen[0] is a collection", Map.of("seen", List.of(Set.of("a"))),
             "checkpoint.at is a java.util.Date", Map.of("at", new Date(0)))
-        .forEach(
-            (start, value) -> {
-              String message =
-                  assertThrows(IllegalArgumentException.class, () -> share.save(value))
-                      .getMessage();
-              assertEquals(start, message.substring(0, start.length()));
-            });
+        .forEach((start, value) -> {
+          String message =
+              assertThrows(IllegalArgumentException.class, () -> share.save(value)).getMessage();
+          assertEquals(start, message.substring(0, start.length()));
+        });
   }
 
   @Test
@@ -70,12 +68,11 @@ class CheckpointTest {
             Instant.EPOCH,
             "finite",
             Double.NaN)
-        .forEach(
-            (cause, value) -> {
-              Exception refused =
-                  assertThrows(IllegalArgumentException.class, () -> new Share("s", 1).save(value));
-              assertTrue(refused.getMessage().contains(cause), refused.getMessage());
-            });
+        .forEach((cause, value) -> {
+          Exception refused =
+              assertThrows(IllegalArgumentException.class, () -> new Share("s", 1).save(value));
+          assertTrue(refused.getMessage().contains(cause), refused.getMessage());
+        });
   }
 
   @Test

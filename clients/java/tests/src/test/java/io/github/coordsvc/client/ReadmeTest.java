@@ -66,12 +66,11 @@ class ReadmeTest {
     Configuration axon =
         DefaultConfigurer.defaultConfiguration()
             .configureEmbeddedEventStore(c -> new InMemoryEventStorageEngine())
-            .eventProcessing(
-                p ->
-                    p.registerTokenStore(c -> new InMemoryTokenStore())
-                        .usingPooledStreamingEventProcessors()
-                        .byDefaultAssignTo("invoices")
-                        .registerEventHandler(c -> new Invoices(database)))
+            .eventProcessing(p ->
+                p.registerTokenStore(c -> new InMemoryTokenStore())
+                    .usingPooledStreamingEventProcessors()
+                    .byDefaultAssignTo("invoices")
+                    .registerEventHandler(c -> new Invoices(database)))
             .start();
     Coordsvc group = SERVICE.newGroup();
     SERVICE.call(

@@ -49,12 +49,11 @@ class WholeJvmTest {
 
     public static void main(String[] args) {
       Loop loop =
-          new Loop(
-              now -> {
-                STEPS.incrementAndGet();
-                message = new byte[1024];
-                return Time.NEVER;
-              });
+          new Loop(now -> {
+            STEPS.incrementAndGet();
+            message = new byte[1024];
+            return Time.NEVER;
+          });
       loop.start();
       while (STEPS.get() < 1) {
         Thread.onSpinWait();

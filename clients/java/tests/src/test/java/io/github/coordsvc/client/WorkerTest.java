@@ -82,11 +82,10 @@ class WorkerTest {
     Semaphore carriers = new Semaphore(0);
     ThreadFactory starved =
         task ->
-            new Thread(
-                () -> {
-                  carriers.acquireUninterruptibly();
-                  task.run();
-                });
+            new Thread(() -> {
+              carriers.acquireUninterruptibly();
+              task.run();
+            });
     try (Worker worker = group.worker().threads(starved).serve("s", Share::awaitEnd).start()) {
       until("it starts", () -> SERVICE.placement(group, "s").text("phase").equals("starting"));
       until("its thread waits", carriers::hasQueuedThreads);
@@ -209,10 +208,9 @@ class WorkerTest {
     Elector second =
         group
             .election("chief")
-            .start(
-                term -> {
-                  throw new IOException("epoch is larger: " + (term.token() > epoch));
-                });
+            .start(term -> {
+              throw new IOException("epoch is larger: " + (term.token() > epoch));
+            });
     assertTrue(first.isLeader());
     first.close();
     assertEquals(
