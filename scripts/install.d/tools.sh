@@ -42,7 +42,7 @@ describe() {
 		from="Maven Central" # the server needs two libraries that the client does not
 		recipe=(jars org.apache.zookeeper:zookeeper:3.8.4 io.dropwizard.metrics:metrics-core:4.1.12.1 org.xerial.snappy:snappy-java:1.1.10.5)
 		;;
-	japicmp) from="Maven Central" recipe=(japicmp 1.1.0) ;;
+	japicmp) from="Maven Central" recipe=(jars com.github.siom79.japicmp:japicmp:1.1.0) ;;
 	rabbitmq) from=conda-forge recipe=(conda rabbitmq-server=4.2.5) ;;
 	kubernetes) from=conda-forge recipe=(conda kubernetes-server=1.34.3 etcd) ;;
 	kubernetes-tools) from=conda-forge recipe=(conda kubernetes-client=1.34.3 kubernetes-helm=4) ;;
@@ -131,12 +131,6 @@ jars() {
 		</project>
 	POM
 	mvn -q -B -f "$out.xml" dependency:copy-dependencies -DexcludeGroupIds=ch.qos.logback -DoutputDirectory="$out"
-}
-
-japicmp() {
-	mvn -q -B dependency:copy -Dartifact="com.github.siom79.japicmp:japicmp:$1:jar:jar-with-dependencies" \
-		-DoutputDirectory="${out%/*}"
-	mv "$out"-*.jar "$out"
 }
 
 conda() {

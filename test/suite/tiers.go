@@ -92,7 +92,7 @@ func tagged(tag string) func(test) bool {
 
 const compatNeeds = "postgresql redis-server openssl procps curl nodejs npm default-jdk-headless maven consul zookeeper " +
 	"etcd kubernetes kubernetes-tools node python golangci-lint oasdiff apidiff japicmp " +
-	"generators/python baseline"
+	"generators/python generators/typescript baseline"
 
 func tiers() []tier {
 	const (

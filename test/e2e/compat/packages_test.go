@@ -54,7 +54,8 @@ func TestCompatPythonAPI(t *testing.T) {
 
 func TestCompatTypeScriptAPI(t *testing.T) {
 	t.Parallel()
-	node, tools := program.Need(t, "node"), program.Built(t, "node/node_modules")
+	// The generator has TypeScript 5. The package's own compiler, TypeScript 7, has no stable API for scripts.
+	node, tools := program.Need(t, "node"), program.Built(t, "generators/typescript/node_modules")
 	released := program.TypeScriptPackage(t, program.BaselineSource(t, "clients/typescript"))
 	current := program.TypeScriptPackage(t, program.Path(t, "clients/typescript"))
 	differences := func(dir string) string {
@@ -64,7 +65,7 @@ func TestCompatTypeScriptAPI(t *testing.T) {
 		{"index.d.ts", ", Unreachable", "", "Unreachable was removed"},
 		{"share.d.ts", "progress(", "advance(", "Share.progress was removed"},
 		{
-			"share.d.ts", ", index?: number | undefined, config?: unknown | undefined, checkpoint?: unknown", "",
+			"share.d.ts", ", index?: number | undefined, config?: unknown, checkpoint?: unknown", "",
 			"Share(2) was removed",
 		},
 		{"worker.d.ts", "failed?:", "crashed?:", "Worker.close(0).failed was removed"},
@@ -121,7 +122,7 @@ func TestCompatJavaAPI(t *testing.T) {
 	current, broken := javaJars(t, source), javaJars(t, source, plants...)
 	released := javaJars(t, program.BaselineSource(t, "clients/java"))
 	differences := func(jars string) string {
-		japicmp := program.Java("-jar", program.Built(t, "japicmp"), "--only-incompatible",
+		japicmp := program.Java("-cp", program.Built(t, "japicmp")+"/*", "japicmp.JApiCmp", "--only-incompatible",
 			"--ignore-missing-classes", "--old", released, "--new", jars)
 		// japicmp marks a break of binaries with ! and one of sources with *.
 		marked := regexp.MustCompile(`(?m)^\s*[-+*=]{3}[!*].*`)
