@@ -87,11 +87,11 @@ consul() {
 	rm -rf "$source"
 }
 
-# baseline ARCHIVE builds the newest release, which shares its libraries with the service.
+# baseline ARCHIVE builds the newest release. It is optimised like the service, because a benchmark compares the two.
 baseline() {
 	mkdir "$out"
 	tar -xzf "$1" -C "$out"
-	go -C "$out" build -buildvcs=false -gcflags="./...=$unoptimised" -ldflags=-s -o coordsvc ./cmd/coordsvc
+	go -C "$out" build -buildvcs=false -ldflags=-s -o coordsvc ./cmd/coordsvc
 }
 
 pip_install() { PIP_ROOT_USER_ACTION=ignore "$1" -m pip install -q --disable-pip-version-check "${@:2}"; }
