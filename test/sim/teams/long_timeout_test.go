@@ -15,7 +15,8 @@ import (
 func TestRestartsDelayThePageOfALongTimeoutByAtMostOneTimeout(t *testing.T) {
 	t.Parallel()
 	for timeout, every := range map[time.Duration]time.Duration{
-		50 * time.Second: 35 * time.Second, 10 * time.Minute: 4 * time.Minute,
+		// The first restart must come before the timeout, which counts from up to a third of it before the kill.
+		50 * time.Second: 30 * time.Second, 10 * time.Minute: 4 * time.Minute,
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			d := newDay(t, 1)
