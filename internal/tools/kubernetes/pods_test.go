@@ -86,8 +86,9 @@ func TestNobodyIsPrivileged(t *testing.T) {
 			s.SeccompProfile.Type != core.SeccompProfileTypeRuntimeDefault {
 			t.Errorf("%s: the pod runs as %+v", w.name, pod.SecurityContext)
 		}
-		if *pod.AutomountServiceAccountToken || *pod.EnableServiceLinks || pod.HostNetwork || pod.HostPID ||
-			pod.HostIPC {
+		callsAPIServer := w.name == "coordsvc" // only the replicas do
+		if *pod.AutomountServiceAccountToken != callsAPIServer || *pod.EnableServiceLinks || pod.HostNetwork ||
+			pod.HostPID || pod.HostIPC {
 			t.Errorf("%s: the pod gets more than it needs", w.name)
 		}
 		for _, c := range w.containers() {

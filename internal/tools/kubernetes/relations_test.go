@@ -230,7 +230,7 @@ func TestThePolicyLetsThroughWhatIsNeededAndNoMore(t *testing.T) {
 				out = append(out, to)
 			}
 		}
-		want := slices.Sorted(slices.Values(append(store, 53, 53, 80, 443, 5671, 5672, 8080, 8080, 8443)))
+		want := slices.Sorted(slices.Values(append(store, 53, 53, 80, 443, 443, 5671, 5672, 6443, 8080, 8080, 8443)))
 		slices.Sort(out)
 		if !slices.Equal(out, want) {
 			t.Errorf("it lets out to %v", out)
@@ -293,6 +293,10 @@ func TestEverySecretIsInTheGuide(t *testing.T) {
 		}
 		if len(o.monitors) > 0 {
 			keys["coordsvc-metrics"] = "token"
+		}
+		if key, chosen := keys["own"]; chosen { // see ownAuthFile
+			keys["coordsvc-auth"] = key
+			delete(keys, "own")
 		}
 		for name, key := range keys {
 			found := false

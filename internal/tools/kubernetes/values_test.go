@@ -111,7 +111,7 @@ func TestThePolicyRestrictsEgressOnlyOnRequest(t *testing.T) {
 	for _, name := range []string{"dnsTo", "consulTo", "postgresTo", "apiServerTo", "rabbitmqTo", "webhooksTo"} {
 		policy := templated(t, "networkPolicy: {"+name+": [ipBlock: {cidr: 10.1.0.0/16}]}").policies[0].Spec
 		assert.Len(t, policy.PolicyTypes, 2, name)
-		assert.Len(t, policy.Egress, 5, name)
+		assert.Len(t, policy.Egress, 6, name)
 	}
 }
 
