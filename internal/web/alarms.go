@@ -34,7 +34,7 @@ func (p *screen) alarms() []node {
 		what := all(p.linkTo(p.alarmDetailsURL(a.group, &a.Problem), name(capitalise(a.What))),
 			subline(groupName(a.group)))
 		return row(elementID("al", a.group, string(a.Event)), what, views.Badge(levelStatus(a.level)),
-			all(name(a.Cause), subline(withCommands(a.Advice))), p.age(a.Since))
+			all(sentence(a.Cause), subline(withCommands(a.Advice))), p.age(a.Since))
 	})
 	none := pick(len(p.sum.ServiceAlarms) == 0, "Nothing needs attention.", "No group has an alarm.")
 	return columns([]node{t.ifEmpty(none).note(p.noWebhookNote()), p.silences()}, p.events(eventFilter{

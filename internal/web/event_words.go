@@ -96,8 +96,8 @@ func (p *screen) eventDetails(e *model.Event) node {
 	busy := e.Type != model.EventPeerTerminated && d.InFlightCount != nil && *d.InFlightCount > 0
 	return join(" · ", nodes(
 		p.inGroup(d.Group), when(!resolutionSaid, enumWords(d.Resolution)),
-		intentNote(d.Intent, e.Type == model.EventPeerTerminated), name(d.Reason),
-		textf("version {}", shortVersion(d.Version)), name(d.Detail),
+		intentNote(d.Intent, e.Type == model.EventPeerTerminated), sentence(d.Reason),
+		textf("version {}", shortVersion(d.Version)), sentence(d.Detail),
 		textf("on {}", firstFew(d.Peers, len(d.Peers), namesShown, shortLink)),
 		textf("incarnations {}", joinFirst(d.Incarnations, 2)),
 		when(busy, textf("{} in flight", optionalNumber(d.InFlightCount))),

@@ -69,7 +69,7 @@ func groupStatus(h *health.Group, progress *query.Progress) views.Status {
 func (p *screen) groupSummary(b *query.Board) node {
 	reason := b.Health.Level == health.Changing && b.Current() == nil
 	return dim(join(" · ", nodes(groupTotals(b),
-		name(pick(reason, b.Health.Reason, b.Health.StandIn)),
+		sentence(pick(reason, b.Health.Reason, b.Health.StandIn)),
 		when(!reason, span("late",
 			plural(b.Health.Late.Count, "1 step late", b.Health.Late.CountPrefix()+"{} steps late"))),
 		textf("in trouble for {}", p.age(b.Health.Since)))))
@@ -134,7 +134,7 @@ func (p *screen) attentionTable(b *query.Board) node {
 		case t.Event == model.EventSubscriptionConflict:
 			notes = append(notes, withCommands(t.Advice))
 		case t.Event == model.EventSubscriptionUnserved && b.Watched:
-			notes = append(notes, all(name(t.Cause+"."), withCommands(t.Advice)))
+			notes = append(notes, all(sentence(t.Cause+"."), withCommands(t.Advice)))
 		case t.Event == model.EventSubscriptionUnserved:
 			notes = append(notes, name(capitalise(t.Refusal)))
 		}
@@ -142,7 +142,7 @@ func (p *screen) attentionTable(b *query.Board) node {
 			workers := p.linkTo(p.alarmDetailsURL(b.Group, &t), countNoun(t.Count, "worker", "workers"))
 			rows = append(rows, row("t-"+flag, workers,
 				all(views.Badge(status(toneAlarm, capitalise(flag))), subline(textf("for {}", p.age(t.Since)))),
-				all(name(t.Cause), subline(withCommands(t.Advice))), views.Help(p.BasePath, flag)))
+				all(sentence(t.Cause), subline(withCommands(t.Advice))), views.Help(p.BasePath, flag)))
 		}
 	}
 	return attentionPanel(append(rows, p.groupProblemRows(b.Group, &b.Health)...), nodes(notes...)...)

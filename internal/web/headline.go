@@ -32,11 +32,17 @@ func (p *screen) headline() node {
 		line = coloured(key, textf("All {} groups are fine.", len(groups)))
 	case len(groups) > 1 && groups[0].Health.Level == health.Fine:
 		line = coloured(key, "No group needs attention.")
+	case len(groups) > 1 && groups[0].Health.Level == health.Changing &&
+		(groups[1].Health.Level == health.Changing || len(groups) < p.sum.TotalGroups):
+		key = "moving"
+		line = all(coloured(key, "No group needs attention."),
+			plural(int(p.Reader.Progress("").Segments.WithoutWorker),
+				"1 subscription is without a worker", "{} subscriptions are without a worker"))
 	default:
 		shown = groups[0].Group
 		h := &groups[0].Health
 		key = levelStatus(h.Level).Key
-		line = all(coloured(key, textf("{} is {}.", p.groupLink(shown), h.Level)), name(capitalise(h.Reason)),
+		line = all(coloured(key, textf("{} is {}.", p.groupLink(shown), h.Level)), sentence(capitalise(h.Reason)),
 			dim(textf("(for {})", p.age(h.Since))))
 	}
 	return views.Headline(key, line, block("details", p.otherProblemLinks(shown)))
@@ -66,7 +72,8 @@ func (p *screen) failingRolloutHeadline(worstFirst []query.GroupSummary) node {
 			continue
 		}
 		if progress := p.Reader.Progress(g.Group); progress.Outlook().HasBadRuns() {
-			return coloured(toneWarning, textf("The rollout of {} {}.", p.groupLink(g.Group), progress.Rollout.Phrase))
+			return coloured(toneWarning, textf("The rollout of {} {}.", p.groupLink(g.Group),
+				sentence(progress.Rollout.Phrase)))
 		}
 	}
 	return nil

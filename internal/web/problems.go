@@ -33,7 +33,7 @@ func attentionPanel(rows []views.Row, notes ...node) node {
 func withCommands(advice string) node {
 	var parts []node
 	for i, part := range strings.Split(advice, "`") {
-		parts = append(parts, pick(i%2 == 0, name(part), span("command", name(part))))
+		parts = append(parts, pick(i%2 == 0, sentence(part), span("command", name(part))))
 	}
 	return join("", parts)
 }
@@ -136,7 +136,7 @@ func (p *screen) orphanProblemRows(group string, h *health.Group) (rows []views.
 		}
 		r := row(elementID("t", group, "orphaned"), p.linkTo(p.at("/subscriptions", paramGroup, group), subject),
 			all(views.Badge(status(toneAlarm, label)), subline(textf("for {}", p.age(t.Since)))),
-			all(name(t.Cause), subline(withCommands(t.Advice))),
+			all(sentence(t.Cause), subline(withCommands(t.Advice))),
 			all(rowActions(remedies, subject), subline(views.Help(p.BasePath, section))))
 		r.Key = toneAlarm
 		r.Urgent = true
@@ -155,7 +155,7 @@ func (p *screen) groupProblemRows(group string, h *health.Group) []views.Row {
 		r := row(elementID("t", group, "understaffed"),
 			p.linkTo(p.at("/peers", paramGroup, group), countNoun(t.Count, "worker", "workers")),
 			all(views.Badge(status(toneAlarm, "Missing")), subline(textf("for {}", p.age(t.Since)))),
-			all(name(t.Cause), subline(withCommands(t.Advice))), views.Help(p.BasePath, "understaffed"))
+			all(sentence(t.Cause), subline(withCommands(t.Advice))), views.Help(p.BasePath, "understaffed"))
 		r.Key = toneAlarm
 		r.Urgent = true
 		rows = append(rows, r)
@@ -178,7 +178,7 @@ func (p *screen) checkpointProblemRows(group string, h *health.Group) (rows []vi
 				views.Badge(status(toneAlarm, capitalise(kind))),
 				subline(textf("for {}", p.age(t.Since))),
 			),
-			name(t.Cause),
+			sentence(t.Cause),
 			views.Help(p.BasePath, kind),
 		)
 		r.Urgent = true

@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/assert"
+
+	"github.com/coordsvc/coordsvc/internal/model"
 )
 
 func podID(n int) string { return fmt.Sprintf("billing-invoice-consumer-prd-7d9f4c6b58-x%dkqz", n) }
@@ -42,5 +44,35 @@ func TestWithoutWorker_HasTheNextAlarmFirst(t *testing.T) {
 		f.drain("quick", 2*time.Second)
 		f.live(25 * time.Second)
 		assert.Regexp(t, "work-quick .* work-slow", f.reads("/#orphans"))
+	})
+}
+
+func TestSentences_ShowACommitByItsBeginning(t *testing.T) {
+	withFleet(t, func(t *testing.T, f *fleet) {
+		d := &day{f, map[string]model.Heartbeat{}}
+		d.deploysACommit()
+		for i := 1; i <= 4; i++ {
+			d.exits(fmt.Sprint("new-", i), model.IntentHealthFailure)
+			d.starts(longGroup, fmt.Sprint("new-", i+1), newCommit, "orders", "refunds")
+			d.passes(10 * time.Second)
+			for _, path := range []string{"/", "/peers", "/alarms", "/events", "/groups/" + longGroup} {
+				assert.NotContains(t, f.reads(path), newCommit, path)
+			}
+		}
+		f.shows("/groups/"+longGroup, "b84e07d5 has crashed 4 times")
+	})
+}
+
+func TestHeadline_CountsAllGroupsThatAreChanging(t *testing.T) {
+	withFleet(t, func(t *testing.T, f *fleet) {
+		d := &day{f, map[string]model.Heartbeat{}}
+		for _, group := range []string{"a", "b", "c"} {
+			d.starts(group, "worker-"+group, "v1", "orders", "refunds")
+		}
+		d.passes(2 * time.Minute)
+		d.exits("worker-a", model.IntentGraceful)
+		f.shows("/", "a is changing. 2 subscriptions are without a worker")
+		d.exits("worker-b", model.IntentGraceful)
+		f.shows("/", "No group needs attention. 4 subscriptions are without a worker")
 	})
 }

@@ -89,8 +89,9 @@ func (p *screen) rolloutSentence(r *query.RolloutRecord, now *query.Progress) no
 	if r.End != "" {
 		times = textf("ended {}, after {}", p.ago(r.EndedAt), rolloutDuration(r, r.EndedAt.Sub(r.Start())))
 	}
-	return all(span("big", rolloutName(r), coloured(rolloutBadge(r).Key, r.Phrase)), span("sub", join(" · ", nodes(
-		name(r.Detail), times, remainingTime(now.Remaining),
+	verdict := coloured(rolloutBadge(r).Key, sentence(r.Phrase))
+	return all(span("big", rolloutName(r), verdict), span("sub", join(" · ", nodes(
+		sentence(r.Detail), times, remainingTime(now.Remaining),
 		when(r.Outlook == model.OutlookOnHold, textf("last change {}", p.ago(now.MovedAt))),
 		pick(r.LongestGap > 0, textf("longest gap {}", rolloutDuration(r, r.LongestGap)), when(!r.Uncertain, "no gap")),
 		when(r.LongestOverlap > 0, textf("longest overlap {}", rolloutDuration(r, r.LongestOverlap))),
@@ -140,7 +141,7 @@ func (p *screen) rolloutList() []node {
 	return []node{tableExcerpt(p, "rollouts", "Rollouts", columns, listOf(records, len(records)),
 		func(r *query.RolloutRecord) views.Row {
 			return row("rollout-"+decimal(r.Number),
-				all(p.linkTo(p.rolloutView(r), rolloutName(r)), subline(name(r.Detail))),
+				all(p.linkTo(p.rolloutView(r), rolloutName(r)), subline(sentence(r.Detail))),
 				views.Badge(rolloutBadge(r)), p.clock(r.Start()),
 				when(r.End != "", rolloutDuration(r, r.EndedAt.Sub(r.Start()))),
 				r.Moves, rolloutDuration(r, r.LongestGap), crashesOf(r, "none"))

@@ -70,16 +70,25 @@ func oldVersions(r *query.RolloutRecord) node {
 
 func versionName(version string) node { return cmp.Or(shortVersion(version), textf("no version")) }
 
-var longHash = regexp.MustCompile(`[0-9a-f]{16,}`)
+var (
+	longHash = regexp.MustCompile(`[0-9a-f]{16,}`)
+	// A sentence also has the ids of workers, and those of cloud machines have up to 32 such digits.
+	wholeCommit = regexp.MustCompile(`[0-9a-f]{40,}`)
+)
 
 // shortVersion renders a version. It shows a commit or a digest by its beginning, as Git does.
-func shortVersion(version string) node {
+func shortVersion(version string) node { return withShortHashes(longHash, version) }
+
+// sentence renders a text of the rules, which may name a version.
+func sentence(text string) node { return withShortHashes(wholeCommit, text) }
+
+func withShortHashes(hashes *regexp.Regexp, text string) node {
 	const hashShown = 8
-	short := longHash.ReplaceAllStringFunc(version, func(hash string) string {
+	short := hashes.ReplaceAllStringFunc(text, func(hash string) string {
 		isTime := !strings.ContainsAny(hash, "abcdef")
 		return pick(isTime, hash, hash[:hashShown])
 	})
-	return pick(short == version, name(version), views.Shortened(short, version))
+	return pick(short == text, name(text), views.Shortened(short, text))
 }
 
 // rolloutName renders a rollout's name, such as "v1 → v2".
