@@ -44,7 +44,8 @@ func union(entries []Principal) (sum Principal) {
 		sum.GroupPatterns = append(sum.GroupPatterns, e.GroupPatterns...)
 		sum.RateLimit = cmp.Or(sum.RateLimit, e.RateLimit)
 	}
-	sum.Groups = slices.Compact(slices.Sorted(slices.Values(sum.Groups)))
+	slices.Sort(sum.Groups)
+	sum.Groups = slices.Compact(sum.Groups)
 	return sum
 }
 
