@@ -64,7 +64,7 @@ func TestSentences_ShowACommitByItsBeginning(t *testing.T) {
 }
 
 func TestHeadline_CountsAllGroupsThatAreChanging(t *testing.T) {
-	withFleet(t, func(t *testing.T, f *fleet) {
+	withFleet(t, func(_ *testing.T, f *fleet) {
 		d := &day{f, map[string]model.Heartbeat{}}
 		for _, group := range []string{"a", "b", "c"} {
 			d.starts(group, "worker-"+group, "v1", "orders", "refunds")
