@@ -35,9 +35,8 @@ func (p *screen) headline() node {
 	case len(groups) > 1 && groups[0].Health.Level == health.Changing &&
 		(groups[1].Health.Level == health.Changing || len(groups) < p.sum.TotalGroups):
 		key = "moving"
-		line = all(coloured(key, "No group needs attention."),
-			plural(int(p.Reader.Progress("").Segments.WithoutWorker),
-				"1 subscription is without a worker", "{} subscriptions are without a worker"))
+		work := p.Reader.Progress("").Segments
+		line = all(coloured(key, "No group needs attention."), when(work.WithoutWorker > 0, worstSegment(work)))
 	default:
 		shown = groups[0].Group
 		h := &groups[0].Health
