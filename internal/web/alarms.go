@@ -31,7 +31,7 @@ func (p *screen) alarms() []node {
 	}
 	list := model.List[alarm]{Items: open, Total: groups.Total, NextCursor: groups.NextCursor}
 	t := table(p, "alarms", "Open alarms", layout, list, func(a *alarm) views.Row {
-		what := all(p.linkTo(p.alarmDetailsURL(a.group, &a.Problem), name(capitalise(a.What))),
+		what := all(p.linkTo(p.alarmDetailsURL(a.group, &a.Problem), sentence(capitalise(a.What))),
 			subline(groupName(a.group)))
 		return row(elementID("al", a.group, string(a.Event)), what, views.Badge(levelStatus(a.level)),
 			all(sentence(a.Cause), subline(withCommands(a.Advice))), p.age(a.Since))

@@ -48,7 +48,7 @@ func (p *screen) groupRow(g *query.GroupSummary) views.Row {
 	progress := p.Reader.Progress(g.Group)
 	var reason node
 	if len(h.Problems) > 0 {
-		reason = views.Shortened(capitalise(h.Problems[0].What), h.Reason)
+		reason = views.Shortened(cutHashes(wholeCommit, capitalise(h.Problems[0].What)), h.Reason)
 	} else if progress.Current() == nil && h.Level == health.Fine && h.Running() < h.Total {
 		reason = views.Clipped(capitalise(h.Reason)) // the badge does not explain the count
 	}

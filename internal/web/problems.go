@@ -101,10 +101,10 @@ func (p *screen) problemRow(t *query.Cause, advice node) views.Row {
 // them.
 func (p *screen) sharedCause(t *query.Cause) node {
 	if x := &t.First[0]; t.Kind != query.OtherCauses {
-		return all(name(x.Status.Cause), subline(textf("{}: {}", x.Subscription, p.causeDetails(x))))
+		return all(sentence(x.Status.Cause), subline(textf("{}: {}", x.Subscription, p.causeDetails(x))))
 	}
 	return all("Other causes, such as:", join("", each(t.First, func(x query.Placement) node {
-		return subline(textf("{}: {}", x.Subscription, x.Status.Cause))
+		return subline(textf("{}: {}", x.Subscription, sentence(x.Status.Cause)))
 	})))
 }
 

@@ -55,7 +55,10 @@ func TestSentences_ShowACommitByItsBeginning(t *testing.T) {
 			d.exits(fmt.Sprint("new-", i), model.IntentHealthFailure)
 			d.starts(longGroup, fmt.Sprint("new-", i+1), newCommit, "orders", "refunds")
 			d.passes(10 * time.Second)
-			for _, path := range []string{"/", "/peers", "/alarms", "/events", "/groups/" + longGroup} {
+			for _, path := range []string{
+				"/", "/peers", "/alarms", "/events", "/subscriptions",
+				"/rollouts?group=" + longGroup, "/groups/" + longGroup,
+			} {
 				assert.NotContains(t, f.reads(path), newCommit, path)
 			}
 		}

@@ -83,12 +83,16 @@ func shortVersion(version string) node { return withShortHashes(longHash, versio
 func sentence(text string) node { return withShortHashes(wholeCommit, text) }
 
 func withShortHashes(hashes *regexp.Regexp, text string) node {
+	short := cutHashes(hashes, text)
+	return pick(short == text, name(text), views.Shortened(short, text))
+}
+
+func cutHashes(hashes *regexp.Regexp, text string) string {
 	const hashShown = 8
-	short := hashes.ReplaceAllStringFunc(text, func(hash string) string {
+	return hashes.ReplaceAllStringFunc(text, func(hash string) string {
 		isTime := !strings.ContainsAny(hash, "abcdef")
 		return pick(isTime, hash, hash[:hashShown])
 	})
-	return pick(short == text, name(text), views.Shortened(short, text))
 }
 
 // rolloutName renders a rollout's name, such as "v1 → v2".

@@ -40,7 +40,7 @@ func (m renderTime) state(s *health.Status) node {
 
 // cause renders why a subscription does not run, with the worker and the times on a second line.
 func (p *screen) cause(x *query.Placement) node {
-	return all(name(x.Status.Cause), subline(p.causeDetails(x)))
+	return all(sentence(x.Status.Cause), subline(p.causeDetails(x)))
 }
 
 // causeDetails renders the worker and the times that explain why a subscription does not run.

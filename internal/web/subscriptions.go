@@ -89,13 +89,13 @@ func (p *screen) whyNotServed(s *query.Subscription) node {
 	switch o := s.Orphan; {
 	case o != nil && (s.Placement == nil || !s.Placement.Placed):
 		return all(
-			s.Status.Cause,
+			sentence(s.Status.Cause),
 			subline(textf("left by {}", p.peerLink(o.Group, o.InstanceID)), "·", p.orphanOutcome(o)),
 		)
 	case s.Placement != nil:
 		return p.cause(s.Placement)
 	}
-	return all(s.Status.Cause)
+	return sentence(s.Status.Cause)
 }
 
 func (p *screen) servedBy(s *query.Subscription) node {

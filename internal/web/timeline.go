@@ -147,7 +147,7 @@ func trackTotals(track *query.Track) node {
 
 // runEnd renders how a run ended, and on which worker.
 func (p *screen) runEnd(run *state.Run) node {
-	where := all(podName(run.ID), when(run.Version != "", textf("({})", run.Version)))
+	where := all(podName(run.ID), when(run.Version != "", textf("({})", shortVersion(run.Version))))
 	if ending := run.WorkerEnding(); ending != "" {
 		return cmp.Or(textf("{} {}: {}", where, ending.Verb(), run.Detail), textf("{} {}", where, ending.Verb()))
 	}
