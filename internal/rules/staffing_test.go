@@ -22,6 +22,19 @@ func (l *timeline) consumers(minWorkers int) {
 	}
 }
 
+// restartsInTurn stops a worker every 25 seconds, just before the previous one's successor starts.
+func (l *timeline) restartsInTurn(ids ...string) {
+	var previous string
+	for _, id := range ids {
+		l.exits(id, model.IntentGraceful)
+		if previous != "" {
+			l.starts("new-"+previous, onVersion("v1"), "s")
+		}
+		previous = id
+		l.passes(25 * time.Second)
+	}
+}
+
 func TestUpdateStaffing_RaisesTheAlarmOfTooFewWorkers(t *testing.T) {
 	t.Parallel()
 	playTimelines(t, map[string]timelineCase{
@@ -67,6 +80,35 @@ func TestUpdateStaffing_RaisesTheAlarmOfTooFewWorkers(t *testing.T) {
 			}
 			l.passes(time.Minute)
 		}, []string{"3m30s understaffed [c]"}, "^degraded"},
+		"all restart on the same version": {func(l *timeline) {
+			l.consumers(4)
+			l.restartsInTurn("a", "b", "c", "d")
+			l.starts("new-d", onVersion("v1"), "s")
+			l.passes(time.Minute)
+		}, nil, "^fine"},
+		"a restart stops before its end": {func(l *timeline) {
+			l.consumers(4)
+			l.restartsInTurn("a", "b", "c")
+			l.passes(time.Minute)
+		}, []string{"1m20s understaffed [c]"}, "^degraded"},
+		"one is missing, and another keeps recycling itself": {func(l *timeline) {
+			l.consumers(4)
+			l.exits("a", model.IntentGraceful)
+			for id := "b"; len(id) < 5; id += "b" {
+				l.passes(10 * time.Second)
+				l.exits(id, model.IntentGraceful)
+				l.starts(id+"b", onVersion("v1"), "s")
+			}
+			l.passes(time.Minute)
+		}, []string{"50s understaffed [bbbb]"}, "^degraded"},
+		"two crash, and only one is replaced": {func(l *timeline) {
+			l.consumers(4)
+			l.exits("a", model.IntentHealthFailure)
+			l.passes(5 * time.Second)
+			l.exits("b", model.IntentHealthFailure)
+			l.starts("e", onVersion("v1"), "s")
+			l.passes(time.Minute)
+		}, []string{"30s understaffed [b]"}, "^degraded"},
 	})
 }
 

@@ -15,6 +15,10 @@ type Staffing struct {
 	// EmptySince is since when the group has had no work, and ShortSince too few workers. Either may be zero.
 	EmptySince time.Time `json:"empty_since,omitzero"`
 	ShortSince time.Time `json:"short_since,omitzero"`
+	// Restarted counts the workers at work that have started during the shortage, and RestartedAt is when the last
+	// of them began to work. Both are updated only when the alarm would be due.
+	Restarted   int       `json:"restarted,omitempty"`
+	RestartedAt time.Time `json:"restarted_at,omitzero"`
 	// Missing counts the workers that the group lacks. It is 0 until subscription.understaffed is raised.
 	Missing int `json:"missing,omitempty"`
 	// Lost has the ids of the workers that the alarm's newest event has named.

@@ -36,7 +36,14 @@ func updateStaffing(d *state.Draft, group string) {
 	}
 	if needed := d.Workloads.Of(group).MinWorkers; needed != nil && d.Staff(group) < *needed {
 		next.ShortSince = cmp.Or(old.ShortSince, d.Now.UTC())
-		if due := understaffedAt(d, group, next.ShortSince); old.Missing == 0 && due.After(d.Now) {
+		next.Restarted, next.RestartedAt = old.Restarted, old.RestartedAt
+		if old.Missing == 0 && !understaffedAt(d, &next).After(d.Now) {
+			// A worker that keeps recycling itself does not raise this count, so it cannot postpone the alarm again.
+			if n, last := countRestarted(&d.State, group, next.ShortSince); n > next.Restarted {
+				next.Restarted, next.RestartedAt = n, last.UTC()
+			}
+		}
+		if due := understaffedAt(d, &next); old.Missing == 0 && due.After(d.Now) {
 			next.Due = due.UTC()
 		} else {
 			next.Missing = *needed - d.Staff(group)
@@ -60,14 +67,31 @@ func updateStaffing(d *state.Draft, group string) {
 	}
 }
 
-// understaffedAt returns when a shortage raises its alarm. A rollout that keeps moving postpones that, because it may
-// lack a worker from its first step to its last.
-func understaffedAt(d *state.Draft, group string, since time.Time) time.Time {
-	due := model.Later(since.Add(d.Workloads.Of(group).AlertAfter), d.QuietUntil)
-	if r := d.CurrentRollout(group); r != nil {
+// understaffedAt returns when a shortage raises its alarm. A rollout or a rolling restart that keeps moving postpones
+// that, because it may lack a worker from its first step to its last.
+func understaffedAt(d *state.Draft, short *state.Staffing) time.Time {
+	since := model.Later(short.ShortSince, short.RestartedAt)
+	due := model.Later(since.Add(d.Workloads.Of(short.Group).AlertAfter), d.QuietUntil)
+	if r := d.CurrentRollout(short.Group); r != nil {
 		due = model.Later(due, r.MovedAt.Add(OnHoldAfter))
 	}
 	return due
+}
+
+// countRestarted counts the workers at work that have started since a shortage began, and returns when the last one
+// took up its work. It returns 0 if a worker has crashed since then, because that shortage is no restart.
+func countRestarted(s *state.State, group string, since time.Time) (n int, last time.Time) {
+	for _, p := range s.Peers.All(group) {
+		switch {
+		case p.Since.Before(since):
+		case p.TimedOut() || p.AnnouncedFailure():
+			return 0, time.Time{}
+		case p.IsStaff() && p.ProcessStart().After(since):
+			n++
+			last = model.Later(last, p.WorksSince())
+		}
+	}
+	return n, last
 }
 
 // lastLost returns the ids of the n workers that have left their work last. It returns nil if it cannot name that many,

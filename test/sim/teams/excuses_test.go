@@ -67,11 +67,10 @@ func excuses() []excuse {
 			},
 			pages: func(d *day, e *episode) bool {
 				mistakesSuccessor := !d.NewIDs && !d.Incarnation && (d.Announces || d.Finishes)
-				seesNoRollout := d.NeedsAll && (!d.Version || e.version == e.versionBefore) && !e.action.shrinks
 				seemsOverdue := d.Announces && d.DrainTimeout == 0 && !d.Finishes && d.Timeout >= d.AlertAfter
 				seemsCrashed := e.action.emptiesGroup && slices.ContainsFunc(d.workersIn(e.period),
 					func(w *worker) bool { return e.contains(w.alive.to) && !w.noticeArrived })
-				return mistakesSuccessor || seesNoRollout || seemsOverdue || seemsCrashed
+				return mistakesSuccessor || seemsOverdue || seemsCrashed
 			},
 		},
 		{
