@@ -31,25 +31,25 @@ type forbiddenError struct{ reason, detail string }
 
 func (e *forbiddenError) Error() string { return e.detail }
 
-// authenticate authenticates a request, and returns it with the principal in its context. Health probes need no
+// authenticate authenticates a request, and returns its context with the principal added. Health probes need no
 // principal, and neither does the dashboard, which has its own login.
-func (a *API) authenticate(r *http.Request, path string) (*http.Request, error) {
+func (a *API) authenticate(r *http.Request, path string) (context.Context, error) {
 	if a.opts.Access == nil {
-		return r.WithContext(auth.With(r.Context(), auth.Unrestricted())), nil
+		return auth.With(r.Context(), auth.Unrestricted()), nil
 	}
 	if needsNoToken(r, path) || (a.opts.Web != nil && !isAPI(path)) {
-		return r, nil
+		return r.Context(), nil
 	}
 	p, err := a.opts.Access.Authenticate(r)
 	if err != nil {
 		if limited := a.opts.Limiter.Unauthenticated(r); limited != nil {
-			return r, limited
+			return nil, limited
 		}
 		a.countRefusal(auth.RefusedUnknown)
 		a.logRefusal(r, auth.RefusedUnknown)
-		return r, fmt.Errorf("%w: %w", errUnauthenticated, err)
+		return nil, fmt.Errorf("%w: %w", errUnauthenticated, err)
 	}
-	return r.WithContext(auth.With(r.Context(), p)), nil
+	return auth.With(r.Context(), p), nil
 }
 
 // rejectUnauthenticated responds to a request that authenticate has rejected. A browser sends no token to /docs, so it
@@ -123,8 +123,12 @@ func (a *API) authorizeRouted(c echo.Context, operation string, request any) err
 
 // authorize returns an error unless the request's principal is allowed to call an operation.
 func (a *API) authorize(r *http.Request, operation string, request any) error {
-	p, err := a.checkScope(r, operation)
+	caller := auth.From(r.Context())
+	if !caller.Authenticated() && needsNoToken(r, r.URL.Path) {
+		return nil
+	}
 	call := a.rules[operation]
+	p, err := a.checkScope(&caller, call)
 	// A batch is not rate limited as a whole, because each of its heartbeats is counted separately.
 	counted := isLimitedPerWorker(call) && operation != opBatch && a.opts.Limiter.IsLimited(r)
 	if err != nil || p == nil && !counted {
@@ -135,43 +139,43 @@ func (a *API) authorize(r *http.Request, operation string, request any) error {
 		err = a.checkBinding(p, &call.Binding, s)
 	}
 	if err == nil && counted {
-		err = a.limitInstance(r, operation, s)
+		err = a.limitInstance(r, &caller, operation, s)
 	}
 	return err
 }
 
 // authorizeHeartbeat authorises a heartbeat. Heartbeats bypass the router, and this path must not allocate.
-func (a *API) authorizeHeartbeat(r *http.Request, operation string, hb *model.Heartbeat) error {
+func (a *API) authorizeHeartbeat(ctx context.Context, r *http.Request, operation string, hb *model.Heartbeat) error {
+	caller := auth.From(ctx)
 	s := subject{group: hb.Group, instance: hb.InstanceID}
-	p, err := a.checkScope(r, operation)
+	call := a.rules[operation]
+	p, err := a.checkScope(&caller, call)
 	if err == nil && p != nil {
-		err = a.checkBinding(p, &a.rules[operation].Binding, s)
+		err = a.checkBinding(p, &call.Binding, s)
 	}
 	if err != nil {
 		return err
 	}
-	return a.limitInstance(r, operation, s)
+	return a.limitInstance(r, &caller, operation, s)
 }
 
-// checkScope checks the scope of the request's principal. If the principal is limited to some groups or workers,
-// checkScope returns it, so that the caller can check that too.
-func (a *API) checkScope(r *http.Request, operation string) (*auth.Principal, error) {
-	p := auth.From(r.Context())
-	if !p.Authenticated() && needsNoToken(r, r.URL.Path) {
-		return nil, nil
+// checkScope checks a principal's scope. If its rights for this call are limited to some groups or workers, checkScope
+// returns those rights, so that they can be checked too.
+func (a *API) checkScope(p *auth.Principal, call *contract.Call) (*auth.Principal, error) {
+	if p.Entries != nil {
+		p = new(p.For(call.Scopes...))
 	}
-	p = p.For(a.rules[operation].Scopes...)
-	if !a.mayCall(operation, p.Scope) {
+	if !slices.ContainsFunc(call.Scopes, p.Scope.Allows) {
 		a.countRefusal(auth.RefusedScope)
 		return nil, &forbiddenError{
 			auth.RefusedScope,
-			fmt.Sprintf("The token's scope is %s; this call needs %s.", p.Scope, scopeNames(a.rules[operation].Scopes)),
+			fmt.Sprintf("The token's scope is %s; this call needs %s.", p.Scope, scopeNames(call.Scopes)),
 		}
 	}
 	if !p.Team().Restricted() && len(p.Instances) == 0 {
 		return nil, nil
 	}
-	return new(p), nil // copy here, so that the common case does not allocate
+	return p, nil
 }
 
 // checkBinding returns an error if the groups and workers to which a principal is limited do not include a request's

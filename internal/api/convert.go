@@ -21,7 +21,7 @@ func orNull[T comparable](v T) *T {
 	if v == *new(T) {
 		return nil
 	}
-	return &v
+	return new(v) // &v would also allocate for the zero value
 }
 
 // optional applies convert to a pointer's value. It returns nil for nil.
@@ -98,11 +98,4 @@ func (a *API) sendJSON(w http.ResponseWriter, status int, body any) error {
 		return fmt.Errorf("write the answer: %w", err)
 	}
 	return nil
-}
-
-func unlessZero[T int64 | float64](n T) *T {
-	if n == 0 {
-		return nil
-	}
-	return &n
 }

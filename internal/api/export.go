@@ -150,7 +150,7 @@ func exportedBody(e state.ExportedSubscription) apigen.ExportedSubscription {
 	if s := e.Step; s != nil {
 		out.Step = &apigen.ExportedStep{
 			EverySeconds: s.Every.Seconds(), DueAt: timeOrNull(s.DueAt), SucceededAt: timeOrNull(s.SucceededAt),
-			DurationSeconds: unlessZero(s.Took.Seconds()),
+			DurationSeconds: orNull(s.Took.Seconds()),
 		}
 	}
 	return out

@@ -2,6 +2,7 @@ package api
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -43,6 +44,7 @@ type API struct {
 	router           *echo.Echo
 	origins          *http.CrossOriginProtection
 	jsonType         []string
+	dates            dateCache
 	spec             []byte
 }
 
@@ -116,19 +118,20 @@ func (a *API) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 // serve handles the request, and records the matched route in w for metrics and tracing.
 func (a *API) serve(w *recorder, r *http.Request) {
 	path, ok := strings.CutPrefix(r.URL.Path, a.opts.BasePath)
-	r, err := a.authenticate(r, path)
+	ctx, err := a.authenticate(r, path)
 	if err != nil {
 		a.rejectUnauthenticated(w, r, path, err)
 		return
 	}
-	if !ok || !a.serveHeartbeat(w, r, path) {
-		a.serveOther(w, r)
+	if !ok || !a.serveHeartbeat(ctx, w, r, path) {
+		a.serveOther(ctx, w, r)
 	}
 }
 
 // serveOther handles every request that is not a heartbeat. It is a separate function, so that its variables do not
 // enlarge the stack of each long-polling heartbeat.
-func (a *API) serveOther(w *recorder, r *http.Request) {
+func (a *API) serveOther(ctx context.Context, w *recorder, r *http.Request) {
+	r = r.WithContext(ctx)
 	setSecurityHeaders(w.Header())
 	if path, ok := strings.CutPrefix(r.URL.Path, a.opts.BasePath); !ok || path != "" && path[0] != '/' {
 		a.send(w, r, a.noSuchPath(r), echo.ErrNotFound)

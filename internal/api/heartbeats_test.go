@@ -98,3 +98,15 @@ func TestHeldHeartbeat_ACloseWhileItIsStoredShowsACrash(t *testing.T) {
 		})
 	}
 }
+
+func TestHeartbeat_HasTheDateOfItsResponse(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		h := startInBubble(t, setup{})
+		for range 4 {
+			r := h.want(200, "POST", "/v1/heartbeats", `{"instance_id":"w"}`)
+			assert.Equal(t, []string{time.Now().UTC().Format(http.TimeFormat)}, r.header["Date"])
+			time.Sleep(600 * time.Millisecond)
+		}
+	})
+}

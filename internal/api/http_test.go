@@ -2,7 +2,6 @@ package api
 
 import (
 	"bytes"
-	"encoding/json"
 	"log/slog"
 	"net/http"
 	"net/url"
@@ -16,10 +15,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/internal/api/apigen"
-	"github.com/coordsvc/coordsvc/internal/coordinator"
-	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/query"
-	"github.com/coordsvc/coordsvc/internal/state"
 )
 
 func TestRoute_AnIDInAPathIsUnescapedExactlyOnce(t *testing.T) {
@@ -250,82 +245,6 @@ func TestServeHTTP_RequestsAreObservedByTheirRoute(t *testing.T) {
 		{"GET", "", 404},
 		{"GET", "/metrics", 500},
 	}, all)
-}
-
-func TestAppendHeartbeatReply_HeartbeatReplyIsEncodedAsTheContractsType(t *testing.T) {
-	t.Parallel()
-	at := time.Date(2026, 7, 27, 14, 0, 0, 123456789, time.FixedZone("", 7200))
-	base := coordinator.HeartbeatReply{
-		Status: model.StatusHealthy, Outcome: model.OutcomeAccepted, ReceivedAt: at,
-		HeartbeatTimeout: 15 * time.Second, NextHeartbeat: 4833333333 * time.Nanosecond, Leader: "node-a",
-	}
-	tests := map[string]func(*coordinator.HeartbeatReply){
-		"usual":           func(*coordinator.HeartbeatReply) {},
-		"no leader":       func(r *coordinator.HeartbeatReply) { r.Leader = "" },
-		"an odd leader":   func(r *coordinator.HeartbeatReply) { r.Leader = "nöde \"<a>\" & \u2028" },
-		"a whole second":  func(r *coordinator.HeartbeatReply) { r.ReceivedAt = at.Truncate(time.Second) },
-		"a tiny timeout":  func(r *coordinator.HeartbeatReply) { r.HeartbeatTimeout = 50 * time.Millisecond },
-		"a round timeout": func(r *coordinator.HeartbeatReply) { r.HeartbeatTimeout = 10500 * time.Millisecond },
-		"a large timeout": func(r *coordinator.HeartbeatReply) { r.HeartbeatTimeout = 1000 * time.Hour },
-		"held": func(r *coordinator.HeartbeatReply) {
-			r.ETag, r.DisconnectTimeout = "a1", 2500*time.Millisecond
-			r.Lifeline = true
-		},
-		"an empty list": func(r *coordinator.HeartbeatReply) { r.List = &model.ServeList{Revision: 7} },
-		"a list": func(r *coordinator.HeartbeatReply) {
-			r.List = &model.ServeList{
-				Grants:         []model.Grant{{Subscription: "a", Token: 1}, {Subscription: "b", Token: 1 << 52}},
-				StopWhenCutOff: true,
-			}
-		},
-		"an odd name": func(r *coordinator.HeartbeatReply) {
-			r.List = &model.ServeList{Grants: []model.Grant{{Subscription: `"ä"`, Token: 1}}}
-		},
-		"a config": func(r *coordinator.HeartbeatReply) {
-			r.List = &model.ServeList{Grants: []model.Grant{{Subscription: "a", Token: 1, Config: "{}"}}}
-		},
-		"starts and stops": func(r *coordinator.HeartbeatReply) {
-			r.List = &model.ServeList{
-				Grants: []model.Grant{{Subscription: "a", Token: 1, Checkpoint: &model.Checkpoint{}}},
-				Stops:  []model.Stop{{Subscription: "b", Token: 2, Reason: model.RunMoved}, {Subscription: "c"}},
-			}
-		},
-		"a last stop": func(r *coordinator.HeartbeatReply) {
-			r.List = &model.ServeList{Stops: []model.Stop{{Last: true}}}
-		},
-		"a checkpoint": func(r *coordinator.HeartbeatReply) {
-			r.List = &model.ServeList{Grants: []model.Grant{{Checkpoint: &model.Checkpoint{Value: "1"}}}}
-		},
-		"no receipts": func(r *coordinator.HeartbeatReply) { r.Receipts = []model.Receipt{} },
-		"a preparation": func(r *coordinator.HeartbeatReply) {
-			r.List = &model.ServeList{Prepare: []model.Grant{{Subscription: "a"}}}
-		},
-		"a loss":            func(r *coordinator.HeartbeatReply) { r.Lost = []model.Loss{{Subscription: "a", Holder: "b"}} },
-		"a failing version": func(r *coordinator.HeartbeatReply) { r.VersionFailing = true },
-		"with a claim": func(r *coordinator.HeartbeatReply) {
-			r.Claims = []query.Claim{{Claim: state.Claim{
-				ID: "c", Token: 1, ClaimedAt: at,
-			}}}
-		},
-		"an assignment": func(r *coordinator.HeartbeatReply) {
-			r.Assignments = []state.Assignment{{ID: "a", AssignedAt: at}}
-		},
-		"with a directive": func(r *coordinator.HeartbeatReply) {
-			r.Directives = []state.Directive{{Type: "drain", RequestedAt: at, Reason: "x"}}
-		},
-	}
-	for name, change := range tests {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			reply := base
-			change(&reply)
-			want, err := json.Marshal(heartbeatReply(&reply))
-			require.NoError(t, err)
-			got, err := appendHeartbeatReply(nil, &reply)
-			require.NoError(t, err)
-			assert.Equal(t, string(want), string(got))
-		})
-	}
 }
 
 func TestGetDocs_TheIndexHasEveryAnchorAndNeedsNoScript(t *testing.T) {

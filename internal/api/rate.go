@@ -54,12 +54,12 @@ func (a *API) limitFailedCall(r *http.Request, route string, refusal error) erro
 	return refusal
 }
 
-func (a *API) limitInstance(r *http.Request, operation string, s subject) error {
+func (a *API) limitInstance(r *http.Request, caller *auth.Principal, operation string, s subject) error {
 	call := ratelimit.Instance{
 		Operation: operation, Group: s.group, ID: s.instance, Election: s.election, Held: operation == opHeld,
 	}
 	known := func() bool { return a.isKnown(s) }
-	if limited := a.opts.Limiter.Worker(r, call, known); limited != nil {
+	if limited := a.opts.Limiter.Worker(r, caller, call, known); limited != nil {
 		return limited
 	}
 	return nil

@@ -19,11 +19,11 @@ type routes struct {
 
 // PostHeartbeat is reached only if the path is percent-encoded, because serveHeartbeat takes all other heartbeats.
 func (r *routes) PostHeartbeat(c echo.Context) error {
-	return r.api.heartbeat(c.Response(), c.Request())
+	return r.api.heartbeat(c.Request().Context(), c.Response(), c.Request())
 }
 
 func (r *routes) PostHeldHeartbeat(c echo.Context, params apigen.PostHeldHeartbeatParams) error {
-	return r.api.heldHeartbeat(c.Response(), c.Request(), wire.Value(params.Seen))
+	return r.api.heldHeartbeat(c.Request().Context(), c.Response(), c.Request(), wire.Value(params.Seen))
 }
 
 func (r *routes) PostHeartbeatBatch(c echo.Context) error {

@@ -22,8 +22,8 @@ func (h *handlers) PostResults(
 	}
 	done, err := h.service.SaveResults(ctx, who, mapSlice(r.Body.Checkpoints, saveOf))
 	return apigen.PostResults200JSONResponse{
-		Saved: mapSlice(done.Receipts, receipt), CheckpointWaitSeconds: unlessZero(done.Wait.Seconds()),
-		GatherSeconds: unlessZero(done.Gather.Seconds()),
+		Saved: mapSlice(done.Receipts, receipt), CheckpointWaitSeconds: orNull(done.Wait.Seconds()),
+		GatherSeconds: orNull(done.Gather.Seconds()),
 	}, err
 }
 

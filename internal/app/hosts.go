@@ -7,6 +7,7 @@ import (
 	"net/url"
 	"slices"
 	"strings"
+	"sync/atomic"
 
 	"github.com/coordsvc/coordsvc/internal/cluster"
 	"github.com/coordsvc/coordsvc/internal/model/glob"
@@ -31,15 +32,24 @@ func requireKnownHost(next http.Handler, o *Options) http.Handler {
 		return next
 	}
 	own := []string{HostName(o.AdvertiseURL), HostName(o.DashboardURL), HostName(o.ReplicaURL), HostName(o.Listen)}
-	isKnown := func(host string) bool {
-		return isNobodysName(host) || slices.Contains(own, host) ||
+	var lastKnown atomic.Value // nearly all requests have the same Host header
+	isKnown := func(header string) bool {
+		if lastKnown.Load() == header {
+			return true
+		}
+		host := HostName(header)
+		known := isNobodysName(host) || slices.Contains(own, host) ||
 			slices.ContainsFunc(o.AllowedHosts, func(pattern string) bool { return glob.MatchPlain(pattern, host) })
+		if known {
+			lastKnown.Store(header)
+		}
+		return known
 	}
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		// A replica has checked what it forwards, and a request that only claims that is refused for its signature.
-		if host := HostName(r.Host); !isKnown(host) && !cluster.IsForwarded(r) {
+		if !isKnown(r.Host) && !cluster.IsForwarded(r) {
 			wire.WriteProblem(w, http.StatusForbidden, "urn:coordsvc:problem:forbidden", "Unknown host",
-				fmt.Sprintf("coordsvc does not serve the host %.255q. Add it to --allowed-hosts.", host))
+				fmt.Sprintf("coordsvc does not serve the host %.255q. Add it to --allowed-hosts.", HostName(r.Host)))
 			return
 		}
 		next.ServeHTTP(w, r)

@@ -32,10 +32,16 @@ func TestRequireKnownHost(t *testing.T) {
 		{Options{InsecureNoAuth: true}, foreign, true},
 		{Options{InsecureNoAuth: true, AllowedHosts: allowed}, foreign, false},
 	} {
-		r := httptest.NewRequestWithContext(t.Context(), http.MethodGet, "/v1/backup", http.NoBody)
-		w := httptest.NewRecorder()
-		r.Host = c.host
-		requireKnownHost(http.NotFoundHandler(), &c.o).ServeHTTP(w, r)
-		assert.Equal(t, c.serves, w.Code != http.StatusForbidden, c.host)
+		handler := requireKnownHost(http.NotFoundHandler(), &c.o)
+		serves := func(host string) bool {
+			r := httptest.NewRequestWithContext(t.Context(), http.MethodGet, "/v1/backup", http.NoBody)
+			w := httptest.NewRecorder()
+			r.Host = host
+			handler.ServeHTTP(w, r)
+			return w.Code != http.StatusForbidden
+		}
+		assert.True(t, serves("localhost"))
+		assert.Equal(t, c.serves, serves(c.host), c.host)
+		assert.Equal(t, c.serves, serves(c.host), "%s again", c.host)
 	}
 }

@@ -22,7 +22,7 @@ var (
 // MaskSecrets replaces the credentials and the query values of the URLs in a worker's error by asterisks. The text
 // never grows, so it stays within its limit.
 func MaskSecrets(text string) string {
-	if !strings.ContainsAny(text, ":=") {
+	if text == "" || !strings.ContainsAny(text, ":=") {
 		return text
 	}
 	for _, pattern := range []*regexp.Regexp{

@@ -21,10 +21,11 @@ func (m *Monitor) track(v *state.State, name string, p *state.Peer) {
 
 // Record notes a heartbeat in memory, and restarts the timeouts that it affects. v is the newest stored state.
 func (m *Monitor) Record(v *state.State, now time.Time, name string, hb *model.Heartbeat) presence.Arrival {
-	a := m.Presence.Record(now, name, hb, m.rules.Timeout(v, hb.Group), hb.OverBus)
+	settings := m.rules.Settings(v, hb.Group)
+	a := m.Presence.Record(now, name, hb, settings.HeartbeatTimeout, hb.OverBus)
 	m.RecordTypos(hb.Key(), hb.Typos)
 	if a.Newest {
-		m.updateProgressTimer(v, name, hb, a.Progressed)
+		m.updateProgressTimer(name, hb, settings.StuckAfter, a.Progressed)
 		m.recordWork(v, now, hb)
 		m.scales.record(v, now, hb)
 	}
@@ -33,8 +34,7 @@ func (m *Monitor) Record(v *state.State, now time.Time, name string, hb *model.H
 
 // updateProgressTimer restarts a peer's progress timeout when its count changes or its work begins. A peer without work
 // in flight, or without a count, has no such timeout.
-func (m *Monitor) updateProgressTimer(v *state.State, name string, hb *model.Heartbeat, progressed bool) {
-	after := m.rules.Settings(v, hb.Group).StuckAfter
+func (m *Monitor) updateProgressTimer(name string, hb *model.Heartbeat, after time.Duration, progressed bool) {
 	switch {
 	case after <= 0:
 	case !hb.HasProgress || hb.InFlightCount == 0:

@@ -19,19 +19,25 @@ func (m *Monitor) recordWork(v *state.State, now time.Time, hb *model.Heartbeat)
 	if len(work) > 0 && (within > 0 || v.Checkpoints.Len() > 0) {
 		m.findSilent(v, hb.Key(), cmp.Or(within, m.rules.Settings(v, hb.Group).StuckAfter))
 	}
-	if v.Stalls.CountIn(hb.Group) == 0 {
-		return
+	if v.Stalls.CountIn(hb.Group) > 0 {
+		m.queueEndedStalls(v, now, hb.Key(), hb.Subscriptions, work)
 	}
-	for name, s := range v.Stalls.All(hb.Group, hb.InstanceID) {
-		runs := !s.RunEnded && slices.Contains(hb.Subscriptions, s.Subscription)
+}
+
+// queueEndedStalls does not take the heartbeat, because its loop would move every heartbeat to the heap.
+func (m *Monitor) queueEndedStalls(
+	v *state.State, now time.Time, peer model.PeerKey, running []string, work map[string]model.Work,
+) {
+	for name, s := range v.Stalls.All(peer.Group, peer.InstanceID) {
+		runs := !s.RunEnded && slices.Contains(running, s.Subscription)
 		if runs && !peers.StallLasts(s, work[s.Subscription]) {
 			m.endedStalls.add(name)
 		}
 	}
-	for _, sub := range hb.Subscriptions {
-		if s := v.Stalls.FromEndedRun(hb.Group, sub); s != nil {
-			x := v.Placements.Get(state.Name(hb.Group, sub))
-			young := x != nil && now.Sub(x.Since) < m.rules.Settings(v, hb.Group).StuckAfter
+	for _, sub := range running {
+		if s := v.Stalls.FromEndedRun(peer.Group, sub); s != nil {
+			x := v.Placements.Get(state.Name(peer.Group, sub))
+			young := x != nil && now.Sub(x.Since) < m.rules.Settings(v, peer.Group).StuckAfter
 			if !peers.EarlierStallLasts(s, work[sub], young) && !stepIsStillStalled(v, now, x, s, work[sub]) {
 				m.endedStalls.add(s.Name())
 			}

@@ -171,9 +171,6 @@ func (p *Peer) countConditions(keys *table.Keys) {
 	if p.OverBus && p.Status == model.StatusHealthy {
 		keys.Count(1, p.Group, overBus)
 	}
-	if p.IsReplacement() && (!p.Gone() || p.Leaving()) {
-		keys.Count(1, p.Group, replacing)
-	}
 	if n := len(p.served()); n > 0 && p.IsWatched() {
 		keys.Count(n, p.Group, openRuns)
 		keys.Count(n, p.Group, openRuns, p.Version())
@@ -210,7 +207,6 @@ const (
 	dismissed    = "dismissed"
 	choosing     = "choosing"
 	overBus      = "over bus"
-	replacing    = "replacing"
 	staff        = "staff"
 )
 

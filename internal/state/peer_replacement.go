@@ -3,6 +3,7 @@ package state
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/state/table"
@@ -42,10 +43,12 @@ func (p *Peer) replacementKeys(keys *table.Keys) {
 
 // AnyReplacement returns one of a group's replacements that may be working, or nil.
 func (t *Peers) AnyReplacement(group string) *Peer {
-	if t.Counter(t.conditionCounts, group, replacing) == 0 { // every heartbeat asks, and this allocates nothing
+	key, found := t.FirstUnder(t.byReplacement, group, "") // every heartbeat asks, and this allocates nothing
+	if !found {
 		return nil
 	}
-	return firstRecord(&t.Table, t.byReplacement, group)
+	_, name, _ := strings.Cut(key, sep)
+	return t.Get(name)
 }
 
 // HasReplacement reports whether a replacement may be working on a subscription.

@@ -1,10 +1,11 @@
 package telemetry
 
 import (
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
-	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -14,9 +15,9 @@ import (
 type durations struct {
 	commits, attemptTimes, firstAttempts prometheus.Observer
 	requests                             prometheus.ObserverVec
-	// byRequest caches the series of requests, so that a heartbeat formats no labels.
-	byRequest     map[requestKind]prometheus.Observer
-	byRequestLock sync.RWMutex
+	// byRequest caches the series of requests, so that a heartbeat formats no labels. Each new series replaces the
+	// map, because a lock would cost more than the lookup.
+	byRequest atomic.Pointer[map[requestKind]prometheus.Observer]
 }
 
 type requestKind struct {
@@ -37,7 +38,7 @@ func (m *Metrics) instrumentDurations(scheme string) {
 		"Duration of webhook attempts, including timeouts.").With(nil)
 	m.firstAttempts = histogram("coordsvc_webhook_first_attempt_delay_seconds",
 		"Time from an event to its first delivery attempt.").With(nil)
-	m.byRequest = map[requestKind]prometheus.Observer{}
+	m.byRequest.Store(&map[requestKind]prometheus.Observer{})
 	m.requests = histogram("http_server_request_duration_seconds",
 		"How long answering a request took, by route, method and status.", "http_route", "method", "status",
 		"http_request_method", "http_response_status_code", "url_scheme", // OpenTelemetry's names
@@ -66,15 +67,14 @@ func (m *Metrics) ObserveRequest(route, method string, status int, d time.Durati
 		method = "other" // otherwise clients could create any number of series
 	}
 	kind := requestKind{route, method, status}
-	m.byRequestLock.RLock()
-	h, known := m.byRequest[kind]
-	m.byRequestLock.RUnlock()
+	series := *m.byRequest.Load()
+	h, known := series[kind]
 	if !known {
 		code := strconv.Itoa(status)
 		h = m.requests.WithLabelValues(route, method, code, strings.Replace(method, "other", "_OTHER", 1), code)
-		m.byRequestLock.Lock()
-		m.byRequest[kind] = h
-		m.byRequestLock.Unlock()
+		more := maps.Clone(series)
+		more[kind] = h
+		m.byRequest.Store(&more) // this may drop another request's new series, which is then looked up again
 	}
 	h.Observe(d.Seconds())
 }

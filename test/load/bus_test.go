@@ -139,7 +139,11 @@ func measureBus(b *testing.B, url string, consume bareConsumer) {
 	var count atomic.Int64
 	consume(b, url, bare, func(body []byte) {
 		var form wire.Heartbeat
-		if wire.Unmarshal(body, &form) == nil && form.ToModel(&wire.Fields{}, nil).InstanceID != "" {
+		var hb model.Heartbeat
+		if wire.Unmarshal(body, &form) == nil {
+			form.ToModel(&hb, &wire.Fields{}, nil)
+		}
+		if hb.InstanceID != "" {
 			count.Add(1)
 		}
 	})

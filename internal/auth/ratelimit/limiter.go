@@ -94,8 +94,7 @@ type key struct {
 }
 
 // callerOf returns the bucket key and the rate limit of a request's caller. The limit is 0 if there is none.
-func (l *Limiter) callerOf(r *http.Request) (k key, perSecond int) {
-	p := auth.From(r.Context())
+func (l *Limiter) callerOf(r *http.Request, p *auth.Principal) (k key, perSecond int) {
 	perSecond = max(cmp.Or(p.RateLimit, l.opts.PerSecond), 0)
 	if !p.Authenticated() && perSecond > 0 {
 		return key{network: networkOf(r)}, perSecond
@@ -116,26 +115,26 @@ func (l *Limiter) take(from *budgets, k key, r rate) time.Duration {
 
 // IsLimited reports whether a request's caller has a limit.
 func (l *Limiter) IsLimited(r *http.Request) bool {
-	_, perSecond := l.callerOf(r)
+	_, perSecond := l.callerOf(r, new(auth.From(r.Context())))
 	return perSecond > 0
 }
 
 // Request counts a request against its caller's limit, and returns an error if that is exceeded.
 func (l *Limiter) Request(r *http.Request) *Error {
-	k, perSecond := l.callerOf(r)
+	k, perSecond := l.callerOf(r, new(auth.From(r.Context())))
 	if perSecond == 0 {
 		return nil
 	}
 	if wait := l.take(l.callers, k, rate{perSecond, perSecond}); wait > 0 {
-		return l.refuse(r, wait, fmt.Sprintf("The rate limit is %d requests a second.", perSecond))
+		return l.refuse(r, k.name, wait, fmt.Sprintf("The rate limit is %d requests a second.", perSecond))
 	}
 	return nil
 }
 
 // Worker counts a worker's call against the limit of its instance. known reports whether the service has a record of
 // the instance. An unknown instance also counts against its caller, so that invented ids cannot evade the limit.
-func (l *Limiter) Worker(r *http.Request, call Instance, known func() bool) *Error {
-	k, perSecond := l.callerOf(r)
+func (l *Limiter) Worker(r *http.Request, caller *auth.Principal, call Instance, known func() bool) *Error {
+	k, perSecond := l.callerOf(r, caller)
 	if perSecond == 0 {
 		return nil
 	}
@@ -144,7 +143,7 @@ func (l *Limiter) Worker(r *http.Request, call Instance, known func() bool) *Err
 	k.Instance = call
 	if !l.instances.has(maphash.Comparable(l.seed, k)) && !known() {
 		if wait := l.take(l.callers, starts, rate{perSecond, max(perSecond, newInstances)}); wait > 0 {
-			return l.refuse(r, wait, fmt.Sprintf("The rate limit is %d new instances a second.", perSecond))
+			return l.refuse(r, k.name, wait, fmt.Sprintf("The rate limit is %d new instances a second.", perSecond))
 		}
 	}
 	own := max(perSecond, instanceRate, l.heartbeatRate)
@@ -152,7 +151,7 @@ func (l *Limiter) Worker(r *http.Request, call Instance, known func() bool) *Err
 		own = max(own, longPollRate)
 	}
 	if wait := l.take(l.instances, k, rate{own, own}); wait > 0 {
-		return l.refuse(r, wait, fmt.Sprintf("The rate limit of one instance is %d such requests a second.", own))
+		return l.refuse(r, k.name, wait, fmt.Sprintf("The rate limit of one instance is %d such requests a second.", own))
 	}
 	return nil
 }
@@ -161,7 +160,7 @@ func (l *Limiter) Worker(r *http.Request, call Instance, known func() bool) *Err
 // caller could lock out all others behind the same proxy.
 func (l *Limiter) FailedSignIn(r *http.Request) *Error {
 	if wait := l.take(l.failures, key{network: networkOf(r)}, rate{1, failureBurst}); wait > 0 {
-		return l.refuse(r, wait, "Too many requests without a valid token came from this address.")
+		return l.refuse(r, "", wait, "Too many requests without a valid token came from this address.")
 	}
 	return nil
 }
@@ -175,10 +174,9 @@ func (l *Limiter) Unauthenticated(r *http.Request) *Error {
 	return l.FailedSignIn(r)
 }
 
-func (l *Limiter) refuse(r *http.Request, wait time.Duration, detail string) *Error {
+func (l *Limiter) refuse(r *http.Request, principal string, wait time.Duration, detail string) *Error {
 	l.warnings.Do(func() {
-		p := auth.From(r.Context())
-		l.opts.Logger.Warn("rate limit reached", "principal", p.Name, "remote", r.RemoteAddr, "limit", detail)
+		l.opts.Logger.Warn("rate limit reached", "principal", principal, "remote", r.RemoteAddr, "limit", detail)
 	})
 	return &Error{Detail: detail, Wait: wait}
 }

@@ -27,6 +27,10 @@ func newRig(perSecond int) *rig {
 	return r
 }
 
+func (l *rig) work(r *http.Request, call Instance, known func() bool) *Error {
+	return l.Worker(r, new(auth.From(r.Context())), call, known)
+}
+
 func from(address string) *http.Request { return &http.Request{RemoteAddr: address} }
 
 func as(t *testing.T, name string, limit int) *http.Request {
@@ -101,12 +105,12 @@ func TestWorker_NeverLimitsAFleetThatKeepsItsPace(t *testing.T) {
 	r := as(t, "fleet", 0)
 	for range 3 {
 		admitted(func(int) *Error { return l.Request(r) })
-		admitted(func(int) *Error { return l.Worker(r, Instance{Operation: "claim", ID: "0"}, known) })
+		admitted(func(int) *Error { return l.work(r, Instance{Operation: "claim", ID: "0"}, known) })
 		admitted(func(i int) *Error {
-			return l.Worker(r, Instance{Operation: "beat", ID: fmt.Sprint("new", i)}, unknown)
+			return l.work(r, Instance{Operation: "beat", ID: fmt.Sprint("new", i)}, unknown)
 		})
 		for i := range 3 * generationSize {
-			require.Nil(t, l.Worker(r, Instance{Operation: "beat", ID: strconv.Itoa(i)}, known))
+			require.Nil(t, l.work(r, Instance{Operation: "beat", ID: strconv.Itoa(i)}, known))
 		}
 		l.now = l.now.Add(5 * time.Second)
 	}
@@ -116,15 +120,15 @@ func TestWorker_LimitsBusyLoopsAndChangingIDs(t *testing.T) {
 	t.Parallel()
 	l := newRig(3)
 	r := as(t, "fleet", 0)
-	assert.Equal(t, instanceRate, admitted(func(int) *Error { return l.Worker(r, Instance{ID: "w"}, known) }))
+	assert.Equal(t, instanceRate, admitted(func(int) *Error { return l.work(r, Instance{ID: "w"}, known) }))
 	assert.Equal(
 		t,
 		longPollRate,
-		admitted(func(int) *Error { return l.Worker(r, Instance{ID: "w", Held: true}, known) }),
+		admitted(func(int) *Error { return l.work(r, Instance{ID: "w", Held: true}, known) }),
 	)
 	assert.Equal(t, newInstances,
-		admitted(func(i int) *Error { return l.Worker(r, Instance{ID: strconv.Itoa(i)}, unknown) }))
-	assert.Nil(t, l.Worker(as(t, "other", 0), Instance{ID: "w"}, known), "another token cannot spend a worker's budget")
+		admitted(func(i int) *Error { return l.work(r, Instance{ID: strconv.Itoa(i)}, unknown) }))
+	assert.Nil(t, l.work(as(t, "other", 0), Instance{ID: "w"}, known), "another token cannot spend a worker's budget")
 }
 
 func TestFailedSignIn_LimitsProgramsOnlyWithAGeneralLimit(t *testing.T) {
@@ -151,5 +155,5 @@ func TestRequest_AFloodOfAddressesFillsTwoGenerationsAndLimitsNoOther(t *testing
 func TestWorker_AllocatesNothing(t *testing.T) {
 	l := newRig(1000)
 	r := as(t, "fleet", 0)
-	assert.Zero(t, testing.AllocsPerRun(100, func() { _ = l.Worker(r, Instance{Group: "g", ID: "w"}, known) }))
+	assert.Zero(t, testing.AllocsPerRun(100, func() { _ = l.work(r, Instance{Group: "g", ID: "w"}, known) }))
 }

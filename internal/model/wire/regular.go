@@ -38,7 +38,8 @@ func DecodeRegular(data []byte, hb *model.Heartbeat) bool {
 	r.id, r.group, r.timestamp = "", model.DefaultGroup, notSent
 	r.names = append(r.names[:0], notSent)
 	h := &r.Heartbeat
-	*h = Heartbeat{InstanceID: &r.id, Group: &r.group, Timestamp: &r.timestamp, Subscriptions: r.names}
+	*h = Heartbeat{}
+	h.InstanceID, h.Group, h.Timestamp, h.Subscriptions = &r.id, &r.group, &r.timestamp, r.names
 	if json.Unmarshal(data, h, noUnknownKeys...) != nil {
 		return false
 	}
@@ -64,7 +65,7 @@ func DecodeRegular(data []byte, hb *model.Heartbeat) bool {
 		return false
 	}
 	var f Fields
-	*hb = h.ToModel(&f, nil)
+	h.ToModel(hb, &f, nil)
 	return len(f.FieldErrors) == 0
 }
 

@@ -3,6 +3,7 @@ package timers
 import (
 	"iter"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
@@ -11,6 +12,8 @@ type Set struct {
 	mu     sync.Mutex
 	queue  *Queue
 	byName map[string]*renewable
+	// inUse is false while byName is empty. Every heartbeat calls Remove, which then needs no lock.
+	inUse atomic.Bool
 }
 
 type renewable struct {
@@ -30,6 +33,7 @@ func (s *Set) Reset() {
 	defer s.mu.Unlock()
 	s.queue.Reset()
 	clear(s.byName)
+	s.inUse.Store(false)
 }
 
 // Tick advances the clock. Call it more often than MaxTickGap.
@@ -45,6 +49,7 @@ func (s *Set) Start(name string, timeout time.Duration) {
 	defer s.mu.Unlock()
 	if s.byName[name] == nil {
 		s.byName[name] = &renewable{Timer: Timer{Name: name}}
+		s.inUse.Store(true)
 	}
 	s.queue.Start(&s.byName[name].Timer, timeout)
 }
@@ -57,11 +62,15 @@ func (s *Set) Replace(name string, timeout time.Duration) {
 
 // Remove stops a timer, and frees its memory. An expired timer must be removed too.
 func (s *Set) Remove(name string) {
+	if !s.inUse.Load() {
+		return
+	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if t := s.byName[name]; t != nil {
 		s.queue.Stop(&t.Timer)
 		delete(s.byName, name)
+		s.inUse.Store(len(s.byName) > 0)
 	}
 }
 

@@ -25,25 +25,25 @@ func (r Rules) knownTimeout(p *state.Peer) time.Duration {
 // TimeoutNeedsUpdate reports whether a heartbeat would change the record of which timeout the worker has been told,
 // or of the term in which it was heard.
 func (r Rules) TimeoutNeedsUpdate(s *state.State, p *state.Peer, hb *model.Heartbeat) bool {
-	timeout := r.Timeout(s, p.Group)
-	if r.lacksTerm(s, p) {
+	timeout, known := r.Timeout(s, p.Group), r.knownTimeout(p)
+	if lacksTerm(s, p, max(timeout, known)) {
 		return true
 	}
 	if next := p.NextTimeout; next != nil {
 		return next.Timeout != timeout || uint64(hb.Follows) >= next.Revision
 	}
-	return r.knownTimeout(p) != timeout
+	return known != timeout
 }
 
 // lacksTerm reports whether a peer has a long timeout, and its record does not show that this leader has heard it.
-func (r Rules) lacksTerm(s *state.State, p *state.Peer) bool {
-	return r.TimeoutOf(s, p) > model.LongTimeout && p.HeardIn <= s.Terms.LastSkipped()
+func lacksTerm(s *state.State, p *state.Peer, timeout time.Duration) bool {
+	return timeout > model.LongTimeout && p.HeardIn <= s.Terms.LastSkipped()
 }
 
 // recordToldTimeout records the timeout that the response to a heartbeat tells the worker. A shorter timeout applies to
 // a placed worker only once it has acknowledged that response.
 func (r Rules) recordToldTimeout(d *state.Draft, p *state.Peer, hb *model.Heartbeat, told time.Duration) {
-	if r.lacksTerm(&d.State, p) {
+	if lacksTerm(&d.State, p, r.TimeoutOf(d, p)) {
 		p.HeardIn = d.Number
 	}
 	next := p.NextTimeout

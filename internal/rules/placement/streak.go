@@ -55,10 +55,11 @@ func (o *placementUpdate) checkRunHealthy(owner *state.Peer) {
 // provesRunHealthy reports whether a heartbeat shows that one of its sender's recently failed subscriptions is healthy
 // again.
 func provesRunHealthy(s *state.State, now time.Time, hb *model.Heartbeat) bool {
+	unproved := hb.Unproved // the loop's body is a closure, and would move each heartbeat to the heap
 	for x := range s.Placements.Unproved(hb.Group, hb.InstanceID) {
 		standing := x.FailureStatus()
 		if (standing.ProvedHealthyBy(now) || standing.NewVersionClearedBy(now)) &&
-			!slices.Contains(hb.Unproved, x.Subscription) {
+			!slices.Contains(unproved, x.Subscription) {
 			return true
 		}
 	}

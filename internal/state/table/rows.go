@@ -144,6 +144,9 @@ func (t *Rows) KeysUnder(index Index, parts ...string) iter.Seq[string] {
 // Counter returns the value of one counter. The first argument selects a set of counters, and the others are the
 // counter's name.
 func (t *Rows) Counter(tally Tally, of ...string) int {
+	if t.Len() == 0 { // most tables that a heartbeat asks are empty
+		return 0
+	}
 	var key lookupKey
 	n, _ := t.tallies[tally].counts.Get(key.name(of...))
 	return n
