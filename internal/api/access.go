@@ -130,7 +130,7 @@ func (a *API) authorize(r *http.Request, operation string, request any) error {
 	call := a.rules[operation]
 	p, err := a.checkScope(&caller, call)
 	// A batch is not rate limited as a whole, because each of its heartbeats is counted separately.
-	counted := isLimitedPerWorker(call) && operation != opBatch && a.opts.Limiter.IsLimited(r)
+	counted := isLimitedPerWorker(call) && operation != opBatch && a.opts.Limiter.IsLimited(&caller)
 	if err != nil || p == nil && !counted {
 		return err
 	}
@@ -153,10 +153,10 @@ func (a *API) authorizeHeartbeat(ctx context.Context, r *http.Request, operation
 	if err == nil && p != nil {
 		err = a.checkBinding(p, &call.Binding, s)
 	}
-	if err != nil {
-		return err
+	if err == nil && a.opts.Limiter.IsLimited(&caller) {
+		err = a.limitInstance(r, &caller, operation, s)
 	}
-	return a.limitInstance(r, &caller, operation, s)
+	return err
 }
 
 // checkScope checks a principal's scope. If its rights for this call are limited to some groups or workers, checkScope

@@ -22,7 +22,7 @@ var (
 // MaskSecrets replaces the credentials and the query values of the URLs in a worker's error by asterisks. The text
 // never grows, so it stays within its limit.
 func MaskSecrets(text string) string {
-	if text == "" || !strings.ContainsAny(text, ":=") {
+	if !strings.ContainsAny(text, ":=") {
 		return text
 	}
 	for _, pattern := range []*regexp.Regexp{
@@ -44,7 +44,9 @@ func MaskSecrets(text string) string {
 
 // MaskSecrets masks the errors in a heartbeat, except for those in its Saves.
 func (h *Heartbeat) MaskSecrets() {
-	h.CrashCause = MaskSecrets(h.CrashCause)
+	if h.CrashCause != "" {
+		h.CrashCause = MaskSecrets(h.CrashCause)
+	}
 	for name, reason := range h.Cannot {
 		h.Cannot[name] = MaskSecrets(reason)
 	}

@@ -15,7 +15,9 @@ import (
 func (m *Monitor) recordWork(v *state.State, now time.Time, hb *model.Heartbeat) {
 	within := v.Workloads.Of(hb.Group).ReportWithin
 	work := workOf(v, hb, within > 0)
-	m.restartStallTimeouts(v, now, hb.Key(), work)
+	if len(work) > 0 || m.Lags.InUse() {
+		m.restartStallTimeouts(v, now, hb.Key(), work)
+	}
 	if len(work) > 0 && (within > 0 || v.Checkpoints.Len() > 0) {
 		m.findSilent(v, hb.Key(), cmp.Or(within, m.rules.Settings(v, hb.Group).StuckAfter))
 	}

@@ -39,9 +39,12 @@ func (l *typoLog) isNew(inGroup string, now time.Time) bool {
 // RecordTypos remembers the warnings about mistyped keys in an accepted message. It logs each only once for the group,
 // because all its workers run the same code.
 func (m *Monitor) RecordTypos(k model.PeerKey, typos []string) {
-	if len(typos) == 0 {
-		return
+	if len(typos) > 0 { // this much is inlined
+		m.recordTypos(k, typos)
 	}
+}
+
+func (m *Monitor) recordTypos(k model.PeerKey, typos []string) {
 	name := state.Name(k.Group, k.InstanceID)
 	m.typos.mu.Lock()
 	defer m.typos.mu.Unlock()

@@ -86,9 +86,6 @@ func (s *weightEstimator) loadsOf(group string, now time.Time) *groupLoads {
 
 // record adds the loads that a heartbeat reports for the subscriptions that its sender serves.
 func (s *weightEstimator) record(v *state.State, now time.Time, hb *model.Heartbeat) {
-	if len(hb.Loads) == 0 {
-		return
-	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	version := hb.Labels[model.VersionLabel]

@@ -14,7 +14,7 @@ import (
 // ChangesNothing reports whether a heartbeat needs no write. The coordinator then answers it from memory.
 func (r *Rules) ChangesNothing(s *state.State, now time.Time, p *state.Peer, hb *model.Heartbeat) bool {
 	return peers.Unchanged(p, hb) && !r.Peers().TimeoutNeedsUpdate(s, p, hb) &&
-		r.Placement().OfferUnchanged(s, now, p, hb) &&
+		(hb.CanServe == nil && p.Placement == nil || r.Placement().OfferUnchanged(s, now, p, hb)) &&
 		s.Refusals.Of(hb.Key(), model.MessageHeartbeat) == nil
 }
 

@@ -38,7 +38,7 @@ func PeerKeyOf(name string) model.PeerKey {
 }
 
 // PeerName returns the name of a peer's record.
-func PeerName(k model.PeerKey) string { return Name(k.Group, k.InstanceID) }
+func PeerName(k model.PeerKey) string { return k.Group + sep + k.InstanceID }
 
 // LastPart returns the last part of a name.
 func LastPart(name string) string { return name[strings.LastIndex(name, sep)+1:] }

@@ -3,7 +3,6 @@ package state
 import (
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/state/table"
@@ -43,12 +42,10 @@ func (p *Peer) replacementKeys(keys *table.Keys) {
 
 // AnyReplacement returns one of a group's replacements that may be working, or nil.
 func (t *Peers) AnyReplacement(group string) *Peer {
-	key, found := t.FirstUnder(t.byReplacement, group, "") // every heartbeat asks, and this allocates nothing
-	if !found {
+	if t.IndexLen(t.byReplacement) == 0 { // fast path, because every heartbeat calls this
 		return nil
 	}
-	_, name, _ := strings.Cut(key, sep)
-	return t.Get(name)
+	return firstRecord(&t.Table, t.byReplacement, group)
 }
 
 // HasReplacement reports whether a replacement may be working on a subscription.

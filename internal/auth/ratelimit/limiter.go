@@ -95,7 +95,7 @@ type key struct {
 
 // callerOf returns the bucket key and the rate limit of a request's caller. The limit is 0 if there is none.
 func (l *Limiter) callerOf(r *http.Request, p *auth.Principal) (k key, perSecond int) {
-	perSecond = max(cmp.Or(p.RateLimit, l.opts.PerSecond), 0)
+	perSecond = l.limitOf(p)
 	if !p.Authenticated() && perSecond > 0 {
 		return key{network: networkOf(r)}, perSecond
 	}
@@ -113,11 +113,15 @@ func (l *Limiter) take(from *budgets, k key, r rate) time.Duration {
 	return from.take(maphash.Comparable(l.seed, k), r, l.opts.Now().Sub(l.began))
 }
 
-// IsLimited reports whether a request's caller has a limit.
-func (l *Limiter) IsLimited(r *http.Request) bool {
-	_, perSecond := l.callerOf(r, new(auth.From(r.Context())))
-	return perSecond > 0
+func (l *Limiter) limitOf(p *auth.Principal) (perSecond int) {
+	if p.RateLimit == 0 {
+		return max(l.opts.PerSecond, 0)
+	}
+	return max(p.RateLimit, 0)
 }
+
+// IsLimited reports whether a caller has a limit.
+func (l *Limiter) IsLimited(caller *auth.Principal) bool { return l.limitOf(caller) > 0 }
 
 // Request counts a request against its caller's limit, and returns an error if that is exceeded.
 func (l *Limiter) Request(r *http.Request) *Error {

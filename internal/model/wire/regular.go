@@ -1,22 +1,30 @@
 package wire
 
 import (
+	"bytes"
 	"encoding/json/jsontext"
 	"encoding/json/v2"
+	"math"
 	"slices"
 	"sync"
 
 	"github.com/coordsvc/coordsvc/internal/model"
 )
 
-// notSent is no valid UTF-8, so a field that still has it after decoding was absent.
-const notSent = "\xff"
+// A field that still has one of these values after decoding was absent. The first is no valid UTF-8, and a body with
+// the digits of the second goes to the other options.
+const (
+	notSent          = "\xff"
+	notCounted       = math.MinInt64
+	notCountedDigits = "9223372036854775808"
+)
 
 // reusedHeartbeat has room for what nearly every heartbeat has, so that the library need not allocate it.
 type reusedHeartbeat struct {
 	Heartbeat
 
 	id, group, timestamp string
+	inFlight             int64
 	names                []string
 }
 
@@ -35,16 +43,23 @@ func DecodeRegular(data []byte, hb *model.Heartbeat) bool {
 	}
 	r, _ := reusedHeartbeats.Get().(*reusedHeartbeat)
 	defer reusedHeartbeats.Put(r)
-	r.id, r.group, r.timestamp = "", model.DefaultGroup, notSent
+	r.id, r.group, r.timestamp, r.inFlight = "", model.DefaultGroup, notSent, notCounted
 	r.names = append(r.names[:0], notSent)
 	h := &r.Heartbeat
 	*h = Heartbeat{}
-	h.InstanceID, h.Group, h.Timestamp, h.Subscriptions = &r.id, &r.group, &r.timestamp, r.names
+	h.InstanceID, h.Group, h.Timestamp, h.InFlightCount = &r.id, &r.group, &r.timestamp, &r.inFlight
+	h.Subscriptions = r.names
 	if json.Unmarshal(data, h, noUnknownKeys...) != nil {
 		return false
 	}
 	if r.timestamp == notSent {
 		h.Timestamp = nil
+	}
+	if r.inFlight == notCounted {
+		if bytes.Contains(data, []byte(notCountedDigits)) {
+			return false
+		}
+		h.InFlightCount = nil
 	}
 	switch {
 	case len(h.Subscriptions) == 0:

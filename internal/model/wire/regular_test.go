@@ -72,6 +72,7 @@ func FuzzDecodeRegular(f *testing.F) {
 		`{"subscriptions":["a",null],"labels":{"a":null},"work":{"a":null},"checkpoints":[null]}`,
 		`{"instance_id":null,"group":null,"timestamp":null,"subscriptions":null}`,
 		`{"subscriptions":[null]}`, `{"subscriptions":[],"timestamp":""}`, `{"subscriptions":[]}`, `null`,
+		`{"in_flight_count":null}`, `{"in_flight_count":-9223372036854775808}`,
 	} {
 		f.Add([]byte(nulls))
 	}
