@@ -16,7 +16,9 @@
 // changed nothing. An id in a path is unescaped exactly once.
 //
 // Heartbeats, including long-polling ones, bypass the router and the strict server, because they are thousands of times
-// more frequent than all other calls. They get the same responses as from the generated routes.
+// more frequent than all other calls. They get the same responses as from the generated routes. An unchanged heartbeat
+// costs mostly cache misses, so even a call that returns at once is measurable: test for an unused feature before the
+// call. BenchmarkHeartbeatCPUBesideTheRelease in test/load shows the effect.
 //
 // # Failure
 //
