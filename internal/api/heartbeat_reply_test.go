@@ -11,7 +11,23 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/coordsvc/coordsvc/internal/api/apigen"
+	"github.com/coordsvc/coordsvc/internal/coordinator"
+	"github.com/coordsvc/coordsvc/internal/model"
 )
+
+// An empty list stops all of a worker's subscriptions, while an absent one changes nothing.
+func TestAppendHeartbeatReply_KeepsWhatIsEmpty(t *testing.T) {
+	t.Parallel()
+	for want, reply := range map[string]coordinator.HeartbeatReply{
+		`"serve":[]`:      {List: &model.ServeList{}},
+		`"saved":[]`:      {Receipts: []model.Receipt{}},
+		`"checkpoint":{}`: {List: &model.ServeList{Grants: []model.Grant{{Checkpoint: &model.Checkpoint{}}}}},
+	} {
+		text, err := appendHeartbeatReply(nil, &reply)
+		require.NoError(t, err)
+		require.Contains(t, string(text), want)
+	}
+}
 
 // The other responses, and the clients' contract, follow encoding/json.
 func TestAppendReplyBody_WritesWhatTheStandardLibraryWrites(t *testing.T) {

@@ -13,7 +13,10 @@ var gateMistakes = []mistake{
 	{"a new leader times no lease", "monitor/monitor.go", "m.Leases.Start(name, e.TTL)", "_ = name"},
 	{"a pause of the leader makes closed connections crashes", "monitor/monitor.go", "m.disconnects.Reset() //", "//"},
 	{"a field is read from its neighbour", "model/settings_table.go", "&w.ReportWithin", "&w.ReturnWithin"},
-	{"the reply omits an empty list", "api/heartbeat_reply.go", "LegacySemantics(true)", "LegacySemantics(false)"},
+	{
+		"the reply omits an empty list", "api/heartbeat_reply.go",
+		"if reply.List != nil {", "if reply.List != nil && len(reply.List.Grants) > 0 {",
+	},
 	{
 		"a write in doubt counts as not done", "ledger/ledger.go",
 		"another leader took over.\n", "another leader took confirmClaimEnded.\nif err != nil {\nreturn true, err\n}\n",
