@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"log/slog"
 	"net/http"
-	"slices"
 	"strings"
 
 	"github.com/labstack/echo/v4"
@@ -96,11 +95,6 @@ func (a *API) logRefusal(r *http.Request, reason string) {
 		slog.String("remote", r.RemoteAddr))
 }
 
-// mayCall reports whether a scope allows an operation.
-func (a *API) mayCall(operation string, s auth.Scope) bool {
-	return slices.ContainsFunc(a.rules[operation].Scopes, s.Allows)
-}
-
 // authorizeRouted authorises a call that came through the router, and narrows the request's principal to its rights for
 // that call.
 func (a *API) authorizeRouted(c echo.Context, operation string, request any) error {
@@ -165,7 +159,7 @@ func (a *API) checkScope(p *auth.Principal, call *contract.Call) (*auth.Principa
 	if p.Entries != nil {
 		p = new(p.For(call.Scopes...))
 	}
-	if !slices.ContainsFunc(call.Scopes, p.Scope.Allows) {
+	if !call.Permits(p.Scope) {
 		a.countRefusal(auth.RefusedScope)
 		return nil, &forbiddenError{
 			auth.RefusedScope,

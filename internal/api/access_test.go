@@ -187,7 +187,7 @@ func TestMay_WhatScopesAreWorth(t *testing.T) {
 	} {
 		var got []string
 		for _, scope := range []auth.Scope{auth.Worker, auth.Viewer, auth.Operator, auth.Admin} {
-			if a.mayCall(name, scope) {
+			if a.rules[name].Permits(scope) {
 				got = append(got, string(scope))
 			}
 		}

@@ -21,7 +21,7 @@ func (a *API) withAuditInfo(r *http.Request, operation string) *http.Request {
 	if call == nil || !call.Audited() {
 		return r
 	}
-	byOperator := !a.mayCall(operation, auth.Worker)
+	byOperator := !call.Permits(auth.Worker)
 	if p := auth.From(r.Context()); p.Authenticated() {
 		byOperator = p.Scope != auth.Worker
 	}

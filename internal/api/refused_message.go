@@ -19,7 +19,7 @@ func (a *API) recordInvalidMessage(ctx context.Context, sender model.PeerKey, me
 		return
 	}
 	p := auth.From(ctx).For(a.rules[opHeartbeat].Scopes...)
-	if !a.mayCall(opHeartbeat, p.Scope) || !p.Team().Has(sender.Group) || !p.CoversInstance(sender.InstanceID) {
+	if !a.rules[opHeartbeat].Permits(p.Scope) || !p.Team().Has(sender.Group) || !p.CoversInstance(sender.InstanceID) {
 		return
 	}
 	a.service.ReceiveMessageError(ctx, refusal)

@@ -135,7 +135,7 @@ func TestMay_TheScopeMembersEditsMembersAndNothingElse(t *testing.T) {
 	g := startGuarded(t)
 	var allowed []string
 	for name, call := range calls(t) {
-		if g.api.mayCall(name, auth.Members) && !strings.HasSuffix(call.Path, "z") { // the probes are for all
+		if call.Permits(auth.Members) && !strings.HasSuffix(call.Path, "z") { // the probes are for all
 			allowed = append(allowed, name)
 		}
 	}

@@ -76,6 +76,9 @@ type Call struct {
 	Audit string `yaml:"x-coordsvc-audit"`
 }
 
+// Permits reports whether a scope may make the call.
+func (c *Call) Permits(s auth.Scope) bool { return slices.ContainsFunc(c.Scopes, s.Allows) }
+
 // Audited reports whether the audit records the call when an operator makes it.
 func (c *Call) Audited() bool { return c.Audit != "" && c.Audit != "none" }
 
