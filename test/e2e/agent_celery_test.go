@@ -6,8 +6,13 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"os"
+	"path/filepath"
+	"strconv"
+	"strings"
 	"syscall"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
@@ -26,29 +31,45 @@ func TestTheManualsCeleryWorkersCountOnlyWhileTheyConsume(t *testing.T) {
 		proxy := loopback.NewProxy(t, broker.Host)
 		through := *broker
 		through.Host = proxy.Addr()
-		script := fmt.Sprintf("cd %q && BROKER_URL=%q exec %q -B -m celery -q -A celery_tasks worker -c 1 -Q orders -n %s",
+		script := fmt.Sprintf(`echo $$ >"$dir/pid"; cd %q && BROKER_URL=%q exec %q -B -m celery -q -A celery_tasks `+
+			"worker -c 1 -Q orders -n %s",
 			program.Path(t, "deploy/examples/python"), through.String(), python, id)
 		return wrap(t, s.url, id, script), proxy
 	}
 	s.call(http.StatusOK, http.MethodPut, "/v1/workloads/default", object{
 		"subscriptions": []string{}, "shared_subscriptions": true, "min_workers": 2, "alert_after_seconds": 1,
 	})
-	alarmsAre := func(raised, ended int) func() bool {
+	const short, staffed = "subscription.understaffed", "subscription.understaffed_ended"
+	lastEventIs := func(want string) func() bool {
 		return func() bool {
-			return len(s.events("subscription.understaffed")) >= raised &&
-				len(s.events("subscription.understaffed_ended")) == ended
+			events := s.events(short, staffed)
+			return len(events) > 0 && events[len(events)-1]["type"] == want
 		}
 	}
-	eventually(t, "no worker has started", alarmsAre(1, 0))
+	eventually(t, "no worker has started", lastEventIs(short))
 	first, _ := consume("a")
-	_, link := consume("b")
-	eventually(t, "both consume", alarmsAre(1, 1))
+	second, link := consume("b")
+	eventually(t, "both consume", lastEventIs(staffed))
 
 	link.Refuse()
-	eventually(t, "a worker without its broker does not count", alarmsAre(2, 1))
+	eventually(t, "a worker without its broker does not count", lastEventIs(short))
 	assert.Equal(t, "healthy", s.get("/v1/peers/b")["status"])
 	link.Restore()
-	eventually(t, "it has reconnected", alarmsAre(2, 2))
+	eventually(t, "it has reconnected", lastEventIs(staffed))
+
+	// A worker that is due to publish its own heartbeat, which it does every 2 seconds, blocks in that call.
+	saved, err := os.ReadFile(filepath.Join(second.dir, "pid"))
+	require.NoError(t, err)
+	pid, err := strconv.Atoi(strings.TrimSpace(string(saved)))
+	require.NoError(t, err)
+	time.Sleep(2 * time.Second) // lets it enter its event loop
+	require.NoError(t, syscall.Kill(pid, syscall.SIGSTOP))
+	link.Refuse()
+	time.Sleep(3 * time.Second)
+	require.NoError(t, syscall.Kill(pid, syscall.SIGCONT))
+	eventually(t, "a worker that is blocked without its broker does not count", lastEventIs(short))
+	link.Restore()
+	eventually(t, "it has reconnected again", lastEventIs(staffed))
 
 	first.signal(syscall.SIGTERM)
 	code, _ := first.awaitExit()

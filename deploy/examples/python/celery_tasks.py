@@ -6,10 +6,16 @@ coordsvc agent --group orders --instance-id "$HOSTNAME" -- celery -A celery_task
 import json
 import logging
 import os
+import threading
+import time
 import urllib.request
 from typing import Any
 
 from celery import Celery, bootsteps
+from celery.concurrency import solo
+from celery.worker import state
+
+REPORT_EVERY = 5  # seconds
 
 app = Celery("orders", broker=os.environ.get("BROKER_URL", "amqp://127.0.0.1"))
 
@@ -23,17 +29,31 @@ def report(queues: list[str]) -> None:
 
 
 class ReportQueues(bootsteps.StartStopStep):
-    """Celery starts this step once it is connected to the broker, and stops it when the connection is lost."""
+    """Reports the queues while Celery's event loop is running and connected to the broker."""
 
     requires = ("celery.worker.consumer.tasks:Tasks",)
     timer: Any = None
+    alive_at: float = 0
 
     def start(self, consumer: Any) -> None:
         def report_queues() -> None:  # remote control can add and cancel queues at any time
+            self.alive_at = time.monotonic()
             report([queue.name for queue in consumer.task_consumer.queues])
 
+        is_first_start = self.timer is None
         report_queues()
-        self.timer = consumer.timer.call_repeatedly(5, report_queues)
+        self.timer = consumer.timer.call_repeatedly(REPORT_EVERY, report_queues)
+        if is_first_start:
+            threading.Thread(target=self.watch_loop, args=(consumer,), daemon=True).start()
+
+    def watch_loop(self, consumer: Any) -> None:
+        """If Celery loses the broker while it publishes an event, it retries without end, and never calls stop."""
+        while True:
+            time.sleep(REPORT_EVERY)
+            if isinstance(consumer.pool, solo.TaskPool) and state.active_requests:  # that pool's tasks block the loop
+                self.alive_at = time.monotonic()
+            if time.monotonic() - self.alive_at > 3 * REPORT_EVERY:
+                report([])
 
     def stop(self, _consumer: Any) -> None:
         if self.timer:
