@@ -33,6 +33,8 @@ type channel struct {
 	status       int
 	slowness     time.Duration
 	lines, texts []string
+	// rejects, if set, is a text that makes the service answer 400.
+	rejects string
 	// actions are PagerDuty's, each with the suffix of its key.
 	actions []string
 }
@@ -81,6 +83,9 @@ func (c *channel) RoundTrip(r *http.Request) (*http.Response, error) {
 	sentence, _, _ = strings.Cut(sentence, "\n")
 	c.mu.Lock()
 	status, slowness := cmp.Or(c.status, http.StatusOK), c.slowness
+	if c.rejects != "" && strings.Contains(m.Text, c.rejects) {
+		status = http.StatusBadRequest
+	}
 	if status == http.StatusOK {
 		c.lines = append(c.lines, fmt.Sprintf("%ds %s", time.Since(c.began)/time.Second, sentence))
 		c.texts = append(c.texts, cmp.Or(m.Text, m.Payload.Summary))

@@ -3,11 +3,9 @@ package webhook
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
-	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/model/spelling"
 	"github.com/coordsvc/coordsvc/internal/rules/notify"
 	"github.com/coordsvc/coordsvc/internal/state"
@@ -15,6 +13,7 @@ import (
 
 // A chat takes as little as one message in 12 seconds, and one lost node can raise an alarm in dozens of groups. So the
 // messages that wait together go as one, which names each group. Each keeps its own delivery, which records the call.
+// A message that waits for its retry goes along too, or a chat that is back would get what it has missed one by one.
 
 const (
 	// detailedAlarms is how many alarms of a combined message get a line of their own.
@@ -47,20 +46,24 @@ func waitingMessages(v *state.State, w *state.Webhook) []*state.Delivery {
 	return waiting
 }
 
-// mayCombine is false for a rejected message, which would otherwise take the others with it at each retry.
+// mayCombine reports whether a message may share its call. A rejected message goes alone, because the receiver may
+// object to its text, or to the length of the whole. It gets one more chance to share a call when the receiver works
+// again, because an outage can look like a rejection.
 func (a *alarmState) mayCombine(w *state.Webhook) bool {
 	d := a.delivery
-	return !a.IsAboutService() && !d.Manual && !d.LastAttempt().Rejected && a.missedLine(w) == ""
+	hasSecondChance := w.FailingSince.IsZero() && d.ExtraAt.IsZero()
+	return !a.IsAboutService() && !d.Manual && (!isRejected(w, d) || hasSecondChance)
 }
 
-// companions returns the other due messages that go with this one. They all begin or go on, all remind, or all end.
+// companions returns the other waiting messages that go with this one. They all begin or go on, all remind, or all end.
 func (a *alarmState) companions(w *state.Webhook) (others []*alarmState) {
 	room := roomForGroups(w)
 	if room == 0 || !a.mayCombine(w) {
 		return nil
 	}
 	for _, d := range waitingMessages(a.view, w) {
-		if d.ID == a.delivery.ID || d.NextAttemptAt.After(a.now) || d.Reminder != a.delivery.Reminder {
+		isEarly := d.NextAttemptAt.After(a.now) && d.AttemptCount == 0
+		if d.ID == a.delivery.ID || isEarly || d.Reminder != a.delivery.Reminder {
 			continue
 		}
 		b := alarmStateOf(a.view, d, d.AlarmKey, a.now)
@@ -79,10 +82,23 @@ func (a *alarmState) companions(w *state.Webhook) (others []*alarmState) {
 	return others
 }
 
+// resultOfSharedCall returns the record of a call in which a message was a companion.
+func (a *alarmState) resultOfSharedCall(w *state.Webhook, call notify.AttemptResult) *notify.AttemptResult {
+	d := a.delivery
+	call.ID = d.ID
+	call.EventKey = d.At
+	call.Due = d.NextAttemptAt
+	call.Attempt.Early = d.NextAttemptAt.After(a.now)
+	call.Extra = d.AttemptCount > 0 && w.FailingSince.IsZero()
+	call.Overtaken = nil
+	a.recordSent(&call, w)
+	return &call
+}
+
 func (a *alarmState) hasEnded() bool { return a.problem.Count == 0 }
 
 // combine turns a message about one alarm into one about several.
-func (m *message) combine(all []*alarmState, dashboard string) {
+func (m *message) combine(w *state.Webhook, all []*alarmState, dashboard string) {
 	slices.SortStableFunc(all, func(a, b *alarmState) int {
 		return cmp.Or(cmp.Compare(b.health.Level, a.health.Level), cmp.Compare(a.group, b.group))
 	})
@@ -94,7 +110,7 @@ func (m *message) combine(all []*alarmState, dashboard string) {
 	count := spelling.WithCommas(len(groups))
 	switch first := all[0]; {
 	case first.hasEnded():
-		m.lines = []string{"Resolved in " + count + " groups."}
+		m.lines = []string{"Resolved in " + count + " groups.", describeMissed(w, all)}
 	case first.delivery.Reminder:
 		m.lines = []string{"Reminder: " + count + " groups still need attention."}
 	default:
@@ -108,6 +124,20 @@ func (m *message) combine(all []*alarmState, dashboard string) {
 	m.lines = slices.DeleteFunc(m.lines, func(line string) bool { return line == "" })
 	m.link = linkTo(dashboard, "", nil) + "alarms"
 	m.group, m.subscriptions, m.worker = "", "", ""
+}
+
+// describeMissed says how many of the ended alarms a broken webhook was never told about, or returns "".
+func describeMissed(w *state.Webhook, ended []*alarmState) string {
+	missed := 0
+	for _, a := range ended {
+		if a.wasMissedBy(w) {
+			missed++
+		}
+	}
+	if missed == 0 {
+		return ""
+	}
+	return fmt.Sprintf("This webhook was failing, so it missed %s of these alarms.", spelling.WithCommas(missed))
 }
 
 func (a *alarmState) shortLine() string {
@@ -131,43 +161,4 @@ func nameByHealth(sorted []*alarmState) (lines []string) {
 		}
 	}
 	return lines
-}
-
-// describeSharedLabels names the labels that most of the groups' lost workers have, such as their node, or returns "".
-// It leaves out a label that a healthy worker has too, such as the environment.
-func describeSharedLabels(v *state.State, groups []string) string {
-	const sampled = 50
-	counts, ofHealthy := map[string]int{}, map[string]bool{}
-	lost := 0
-	isOpen := func(o state.OrphanRef) bool { return o.State != model.OrphanResolved }
-	isHealthy := func(p *state.Peer) bool { return p.Status == model.StatusHealthy }
-	for _, group := range groups {
-		seen := map[string]bool{}
-		for _, o := range v.OldestOrphans(group, isOpen).First(sampled) {
-			if p := v.Peers.LookUp(group, o.InstanceID); p != nil && p.Gone() && !seen[p.ID] {
-				seen[p.ID] = true
-				lost++
-				for key, value := range p.Labels {
-					counts[key+"="+value]++
-				}
-			}
-		}
-		for _, p := range v.Peers.Select(group, "", "", isHealthy).First(1) {
-			for key, value := range p.Labels {
-				ofHealthy[key+"="+value] = true
-			}
-		}
-	}
-	maps.DeleteFunc(counts, func(label string, n int) bool { return ofHealthy[label] || n < 2 || 2*n <= lost })
-	if len(counts) == 0 {
-		return ""
-	}
-	most := slices.Max(slices.Collect(maps.Values(counts)))
-	maps.DeleteFunc(counts, func(_ string, n int) bool { return n < most })
-	labels := slices.Sorted(maps.Keys(counts))
-	who := "Their lost workers all"
-	if most < lost {
-		who = "Most of their lost workers"
-	}
-	return who + " have " + joinSomeNames(labels, len(labels)) + "."
 }

@@ -19,9 +19,7 @@ func TestCombine_WaitingAlarmsAndTheirEndsShareOneMessage(t *testing.T) {
 		setAll := func(n int) {
 			c.alarms("first", n)
 			c.after(2 * time.Second)
-			for i := range 7 {
-				c.alarms(fmt.Sprint("g", i), n)
-			}
+			c.alarmsInMany(7, n)
 			c.after(time.Minute)
 		}
 		setAll(1)
@@ -72,4 +70,74 @@ func TestNextMessage_ANewAlarmGoesBeforeAnEarlierEnd(t *testing.T) {
 		require.Len(t, lines, 2)
 		assert.Contains(t, lines[1], "partly is degraded")
 	})
+}
+
+func TestCombine_WhatAChatHasMissedSharesOneMessage(t *testing.T) {
+	t.Parallel()
+	const long = time.Hour / 2 // the webhook then counts as broken
+	together := []string{"20 groups need attention."}
+	for name, tc := range map[string]struct {
+		status int
+		outage time.Duration
+		// With newURL, a person repairs the webhook. With ends, the groups recover during the outage.
+		newURL, ends bool
+		want         []string
+	}{
+		"a brief outage": {status: http.StatusBadGateway, outage: 30 * time.Second, want: together},
+		"a long outage":  {status: http.StatusBadGateway, outage: long, want: together},
+		"a revoked URL":  {status: http.StatusNotFound, outage: long, newURL: true, want: together},
+		"a rejection that ends by itself": {
+			status: http.StatusForbidden, outage: long, want: []string{" is down: ", "19 groups need attention."},
+		},
+		"the alarms have ended meanwhile": {
+			status: http.StatusBadGateway, outage: long, ends: true, want: []string{"it missed 20 of these alarms."},
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			withChannel(t, state.FormatTeams, func(t *testing.T, c *channel) {
+				c.useDefaultRetries()
+				c.answer(tc.status, 0)
+				c.alarmsInMany(20, 1)
+				c.after(tc.outage)
+				if tc.ends {
+					c.alarmsInMany(20, 0)
+				}
+				c.answer(http.StatusOK, 0)
+				if tc.newURL {
+					_, err := c.w.Patch(t.Context(), c.hook.ID, Patch{URL: new("http://127.0.0.1:9/new")})
+					require.NoError(t, err)
+				}
+				c.after(probeEvery + 2*pauseAfter(state.FormatTeams, http.StatusOK))
+				require.Len(t, c.texts, len(tc.want))
+				for i, want := range tc.want {
+					assert.Contains(t, c.texts[i], want)
+				}
+				assert.Zero(t, c.webhook(c.hook.ID).Counts.Pending)
+			})
+		})
+	}
+}
+
+func TestCombine_AReceiverThatRejectsLongMessagesGetsEachGroup(t *testing.T) {
+	t.Parallel()
+	withChannel(t, state.FormatSlack, func(t *testing.T, c *channel) {
+		c.useDefaultRetries()
+		c.rejects = "groups need attention"
+		c.alarmsInMany(20, 1)
+		assert.Len(t, c.after(3*time.Minute), 20)
+		assert.Equal(t, Counts{Delivered: 20}, c.webhook(c.hook.ID).Counts)
+	})
+}
+
+func (c *channel) useDefaultRetries() {
+	c.opts.RetrySchedule = DefaultRetrySchedule()
+	c.restart()
+}
+
+// alarmsInMany calls alarms for so many groups.
+func (c *channel) alarmsInMany(groups, n int) {
+	for i := range groups {
+		c.alarms(fmt.Sprint("g", i), n)
+	}
 }

@@ -91,7 +91,7 @@ func compose(v *state.State, w *state.Webhook, d *state.Delivery, dashboard stri
 		c.companions = c.alarm.companions(w)
 	}
 	if c.companions != nil {
-		m.combine(append([]*alarmState{c.alarm}, c.companions...), dashboard)
+		m.combine(w, append([]*alarmState{c.alarm}, c.companions...), dashboard)
 	}
 	for _, payload := range encode(w, m) {
 		var body []byte

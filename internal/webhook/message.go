@@ -94,9 +94,14 @@ func (a *alarmState) resolvedLines() []string {
 	}
 }
 
+// wasMissedBy reports whether a broken webhook has not been told that an alarm began.
+func (a *alarmState) wasMissedBy(w *state.Webhook) bool {
+	return w.Broken() && a.lastSentCount == 0 && a.delivery.EventType == a.Raised
+}
+
 // missedLine says that a broken webhook has missed the beginning of an alarm that has ended, or returns "".
 func (a *alarmState) missedLine(w *state.Webhook) string {
-	if !w.Broken() || a.lastSentCount > 0 || a.delivery.EventType != a.Raised {
+	if !a.wasMissedBy(w) {
 		return ""
 	}
 	return fmt.Sprintf("This webhook was failing, so it missed the alarm %s that began at %s.", a.Raised,

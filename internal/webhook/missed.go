@@ -100,7 +100,7 @@ func (c *scheduler) hasMissed(d *state.Delivery) bool {
 
 func (c *scheduler) classOf(d *state.Delivery) int {
 	switch {
-	case !d.ExtraAt.IsZero() && d.ExtraAt.Equal(d.LastAttempt().At) && c.isRejected(d):
+	case !d.ExtraAt.IsZero() && d.ExtraAt.Equal(d.LastAttempt().At) && isRejected(c.w, d):
 		return missedRejected
 	case notify.IsStillRelevant(c.v, d):
 		return missedOpen

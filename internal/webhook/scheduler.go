@@ -209,7 +209,7 @@ func (c *scheduler) retryBlockerAt(d *state.Delivery) time.Time {
 	switch {
 	case c.hasMissed(d):
 		return model.Earlier(d.NextAttemptAt, c.extraAllowedAt(d))
-	case c.isRejected(d): // retry to learn whether the receiver still rejects it
+	case isRejected(c.w, d): // retry to learn whether the receiver still rejects it
 		return model.Earlier(d.NextAttemptAt, model.Later(c.extraAllowedAt(d), d.RejectedSince.Add(overtakeAfter)))
 	}
 	return d.NextAttemptAt
@@ -229,9 +229,9 @@ func (c *scheduler) retryAfterOf(d *state.Delivery) time.Time {
 	return model.Earlier(last.At.Add(last.RetryAfter), model.Later(last.At, c.w.PausedUntil))
 }
 
-// isRejected reports whether the current URL has rejected the last attempt of d.
-func (c *scheduler) isRejected(d *state.Delivery) bool {
-	return d.URLNumber == c.w.URLNumber && d.LastAttempt().Rejected
+// isRejected reports whether the webhook's current URL has rejected the last attempt of d.
+func isRejected(w *state.Webhook, d *state.Delivery) bool {
+	return d.URLNumber == w.URLNumber && d.LastAttempt().Rejected
 }
 
 // blockingDelivery returns the earlier delivery for which d must wait, or nil. d may overtake deliveries that the
@@ -243,7 +243,7 @@ func (c *scheduler) blockingDelivery(d *state.Delivery, earlier []*state.Deliver
 	}
 	for _, one := range earlier {
 		last := one.LastAttempt()
-		if !complete || c.busy[one.ID] || !c.isRejected(one) || last.At.Sub(one.RejectedSince) < overtakeAfter {
+		if !complete || c.busy[one.ID] || !isRejected(c.w, one) || last.At.Sub(one.RejectedSince) < overtakeAfter {
 			return one
 		}
 	}

@@ -241,11 +241,8 @@ func (e *Webhooks) attempt(ctx context.Context, w *state.Webhook, t *sendStep) a
 	}
 	var recorded sync.WaitGroup // side by side, so that they share a ledger entry
 	for _, other := range c.companions {
-		own := *result
-		own.ID, own.EventKey, own.Due = other.delivery.ID, other.delivery.At, other.delivery.NextAttemptAt
-		own.Attempt.Early, own.Extra, own.Overtaken = false, false, nil
-		other.recordSent(&own, w)
-		recorded.Go(func() { e.record(ctx, &own) })
+		own := other.resultOfSharedCall(w, *result)
+		recorded.Go(func() { e.record(ctx, own) })
 	}
 	e.record(ctx, result)
 	recorded.Wait()

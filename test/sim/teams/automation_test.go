@@ -209,7 +209,7 @@ func (d *day) endScaledDown() {
 	}
 	for _, w := range d.workers {
 		if !wanted[w.names[0]] { // coordsvc may not have noticed its end yet
-			d.forget(w.id)
+			d.forget(model.PeerKey{Group: group, InstanceID: w.id})
 		}
 	}
 	isOver := func() (over bool) {

@@ -106,6 +106,7 @@ type day struct {
 	receivers  *receivers
 	chatID     string
 	automation *automation
+	neighbours neighbours
 	running    sync.WaitGroup
 
 	version int
@@ -138,6 +139,7 @@ func newDay(t *testing.T, seed uint64) *day {
 	drawRareHabits(dice{rand.New(rand.NewPCG(seed, 2))}, &d.team)
 	drawAutomation(d.automation.dice, &d.team)
 	drawNeeds(dice{rand.New(rand.NewPCG(seed, 3))}, &d.team)
+	drawNeighbours(dice{rand.New(rand.NewPCG(seed, 4))}, &d.team)
 	return d
 }
 
@@ -166,6 +168,7 @@ func (d *day) begin() {
 	} else {
 		d.fillSlots()
 	}
+	d.startNeighbours()
 	time.Sleep(20 * time.Second)
 	d.setUp()
 	time.Sleep(time.Minute)
@@ -206,8 +209,13 @@ func (d *day) setUp() {
 			return err
 		})
 	}
+	ownChat := webhook.Registration{URL: chatURL, Template: chatTemplate}
+	if d.Neighbours.Groups > 0 {
+		ownChat.Groups = []string{group}
+		d.setUpRoom()
+	}
 	d.operate(func(ctx context.Context, r *replica) error {
-		chat, err := r.hooks.Create(ctx, webhook.Registration{URL: chatURL, Template: chatTemplate})
+		chat, err := r.hooks.Create(ctx, ownChat)
 		d.chatID = chat.ID
 		return err
 	})
@@ -217,7 +225,9 @@ func (d *day) setUp() {
 	})
 	if d.Automation.On {
 		d.operate(func(ctx context.Context, r *replica) error {
-			hook, err := r.hooks.Create(ctx, webhook.Registration{URL: automationURL, EventTypes: []string{"orphan.*"}})
+			hook, err := r.hooks.Create(ctx, webhook.Registration{
+				URL: automationURL, EventTypes: []string{"orphan.*"}, Groups: []string{group},
+			})
 			d.automation.webhookID = hook.ID
 			return err
 		})
@@ -251,6 +261,9 @@ func (d *day) play(a action, s surrounding) {
 		e.surrounding.routine = false
 	}
 	time.Sleep(-headStart)
+	if !a.clean {
+		d.loseNeighboursNode(e.surrounding)
+	}
 	a.play(d)
 	switch {
 	case a.clean:
@@ -273,21 +286,25 @@ func (d *day) play(a action, s surrounding) {
 	if a.declares {
 		d.operate(d.declaring(d.Declared))
 	}
+	d.endNeighboursEpisode(&e)
 	e.to = time.Now()
 	e.version = d.versionName()
 	d.episodes = append(d.episodes, e)
 	d.tidyUp()
 }
 
+// evictedWorkers is the record that keeps the alarm of the departed workers for which there was no memory.
+const evictedWorkers = "(workers forgotten for lack of room)"
+
 // tidyUp lets a person forget the workers that will not return. Every alarm must then end.
 func (d *day) tidyUp() {
-	gone := map[string]bool{"(workers forgotten for lack of room)": true}
+	gone := map[string]bool{evictedWorkers: true}
 	for _, w := range d.workers {
 		gone[w.id] = w.hasEnded()
 	}
 	for id, ended := range gone {
 		if ended {
-			d.forget(id)
+			d.forget(model.PeerKey{Group: group, InstanceID: id})
 		}
 	}
 	time.Sleep(onTime)
@@ -298,9 +315,9 @@ func (d *day) tidyUp() {
 	}
 }
 
-func (d *day) forget(id string) {
+func (d *day) forget(worker model.PeerKey) {
 	d.operate(func(ctx context.Context, r *replica) error {
-		err := r.RemovePeer(ctx, model.PeerKey{Group: group, InstanceID: id})
+		err := r.RemovePeer(ctx, worker)
 		if errors.Is(err, model.ErrNotFound) {
 			return nil
 		}

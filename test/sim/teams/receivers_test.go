@@ -3,6 +3,7 @@ package teams
 import (
 	"cmp"
 	"encoding/json"
+	"io"
 	"net/http"
 	"slices"
 	"strings"
@@ -14,6 +15,7 @@ import (
 
 const (
 	chatURL      = "http://127.0.0.1/chat"
+	roomURL      = "http://127.0.0.1/room"
 	pagerURL     = "http://127.0.0.1/pager"
 	monitorURL   = "http://127.0.0.1/ping"
 	chatTemplate = `{"type": "{{type}}", "status": "{{status}}", "text": "{{text}}"}`
@@ -44,10 +46,11 @@ func saysWorkIsDown(alarm string) bool {
 	}, model.EventType(alarm))
 }
 
-// receivers are a chat, a ping monitor and an automation.
+// receivers are a chat with its channels, a ping monitor and an automation.
 type receivers struct {
 	log        func(format string, args ...any)
 	automation func(*http.Request) (status int, err error)
+	room       room
 
 	mu sync.Mutex
 	// chatStatus is the chat's response, or 0 while it works.
@@ -90,13 +93,20 @@ func (r *receivers) take(req *http.Request) (status int, err error) {
 		r.log("ping")
 		return 0, nil
 	}
-	if r.chatStatus == 0 {
-		m := message{at: time.Now()}
-		err = json.NewDecoder(req.Body).Decode(&m)
-		r.messages = append(r.messages, m)
-		r.log("CHAT %s %q", m.Type, m.Text)
+	if r.chatStatus != 0 {
+		return r.chatStatus, nil
 	}
-	return r.chatStatus, err
+	if strings.HasPrefix(req.URL.String(), roomURL) {
+		body, err := io.ReadAll(req.Body)
+		r.room.post(string(body))
+		r.log("ROOM %.300s", body)
+		return 0, err
+	}
+	m := message{at: time.Now()}
+	err = json.NewDecoder(req.Body).Decode(&m)
+	r.messages = append(r.messages, m)
+	r.log("CHAT %s %q", m.Type, m.Text)
+	return 0, err
 }
 
 // openAt returns the alarms whose last message up to a time has said that they are open.

@@ -165,9 +165,16 @@ func (d *day) breakChat(ctx context.Context, dice dice) {
 	d.receivers.setChatStatus(status)
 	<-ctx.Done()
 	d.receivers.setChatStatus(0)
-	repaired := webhook.Patch{URL: new(fmt.Sprint(chatURL, dice.Uint64())), Enabled: new(true)}
+	d.repairWebhook(d.chatID, fmt.Sprint(chatURL, dice.Uint64()))
+	needsPerson := status == http.StatusGone || status == http.StatusServiceUnavailable // the latter has a Retry-After
+	if d.Neighbours.Groups > 0 && (needsPerson || dice.chance(50)) {
+		d.repairWebhook(d.neighbours.roomID, fmt.Sprint(roomURL, dice.Uint64()))
+	}
+}
+
+func (d *day) repairWebhook(id, url string) {
 	d.operate(func(ctx context.Context, r *replica) error {
-		_, err := r.hooks.Patch(ctx, d.chatID, repaired)
+		_, err := r.hooks.Patch(ctx, id, webhook.Patch{URL: &url, Enabled: new(true)})
 		return err
 	})
 }

@@ -58,6 +58,7 @@ type team struct {
 	Automation automationHabits
 	// NarrowPager adds a pager beside the chat, which takes only one kind of alarm.
 	NarrowPager bool
+	Neighbours  neighbourHabits
 }
 
 // dice draws the choices of one seed.
