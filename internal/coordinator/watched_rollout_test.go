@@ -215,10 +215,19 @@ func TestAnyPlacement_ARunningSubscriptionIsThereSinceItsStart(t *testing.T) {
 		began := time.Now()
 		c.start("old", "v1", "b", "a", "ab")
 		c.live(20)
-		for sub, want := range map[string]time.Time{"ab": began, "b": began.Add(-time.Minute)} {
-			p, _, err := c.Reader().AnyPlacement(model.SubscriptionKey{Group: "g", Subscription: sub})
-			require.NoError(t, err)
-			assert.WithinDuration(t, want, p.Since, 0, sub)
+		check := func() {
+			for sub, want := range map[string]time.Time{"ab": began, "b": began.Add(-time.Minute)} {
+				p, _, err := c.Reader().AnyPlacement(model.SubscriptionKey{Group: "g", Subscription: sub})
+				require.NoError(t, err)
+				assert.WithinDuration(t, want, p.Since, 0, sub)
+				assert.WithinDuration(t, want, p.Status.Since, 0, sub)
+			}
 		}
+		check()
+		declared := model.DefaultWorkload("g")
+		declared.Subscriptions = []string{"ab", "b"}
+		_, err := c.Declare(c.t.Context(), declared, DeclareOptions{})
+		require.NoError(t, err)
+		check()
 	})
 }

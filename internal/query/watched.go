@@ -104,9 +104,6 @@ func (rd *Reader) describeAny(v *state.State, now time.Time, k model.Subscriptio
 	p.Subscription = k.Subscription
 	p.Phase = model.PhaseFree
 	p.Since = cmp.Or(p.Status.Since, now)
-	for _, runner := range v.Peers.Runners(k.Group, k.Subscription, 1) {
-		p.Since = cmp.Or(p.Status.Since, runner.RunStartOf(k.Subscription))
-	}
 	if row := v.Row(k.Group, k.Subscription); p.Status.State == health.Waiting || row == state.RowUnserved {
 		p.DownSince = p.Since
 		p.Unserved = p.Status.NeedsPerson

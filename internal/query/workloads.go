@@ -118,9 +118,17 @@ func (rd *Reader) DescribePlacement(v *state.State, x *state.Placement) Placemen
 	return p
 }
 
-// addPeers fills in which workers report a subscription, its lag, and which worker has left it.
+// addPeers fills in which workers report a subscription and since when, its lag, and which worker has left it.
 func (rd *Reader) addPeers(v *state.State, p *Placement) {
 	p.ServedBy, _ = firstIDs(v.Peers.Serving(p.Group, p.Subscription))
+	if p.Status.Since.IsZero() { // only a watched worker's own record has the start of its run
+		for _, runner := range v.Peers.Runners(p.Group, p.Subscription, 1) {
+			p.Since = runner.RunStartOf(p.Subscription)
+			if p.Status.State == health.Served {
+				p.Status.Since = p.Since
+			}
+		}
+	}
 	for _, id := range append([]string{p.Owner.ID}, p.ServedBy...) {
 		lag, known := rd.monitor.Lags.Of(model.PeerKey{Group: p.Group, InstanceID: id}, p.Subscription)
 		if known && (p.Lag == nil || lag.BehindSeconds > p.Lag.BehindSeconds) {
