@@ -183,7 +183,7 @@ func TestTroubleOnlyTheAlarmOfOverloadedSurvivorsNamesCapacity(t *testing.T) {
 					causes = append(causes, alarm.Cause)
 				}
 			}
-			named := strings.Count(strings.Join(causes, " "), "set their capacity: 6 subscriptions each")
+			named := strings.Count(strings.Join(causes, " "), "set their capacity to the 6 subscriptions that each")
 			assert.NotEmpty(t, causes, name)
 			assert.InDelta(t, map[string]int{"overload": len(causes)}[name], named, 0.2*float64(len(causes)), name)
 		})

@@ -34,8 +34,8 @@ func causeOf(s *state.State, x *state.Placement, status *Status) string {
 	}
 	cause := causeOfObstacle(status.Obstacle)
 	if held := loadBeforeOverload(s, x); held > 0 && cause == crashes {
-		return fmt.Sprintf("%s; if they are overloaded, set their capacity: %d subscriptions each held before",
-			crashes, held)
+		return fmt.Sprintf(
+			"%s; if they are overloaded, set their capacity to the %d subscriptions that each ran before", crashes, held)
 	}
 	return cause
 }
