@@ -34,6 +34,22 @@ func TestTick_AConnectionThatClosedDuringAPauseShowsNoCrash(t *testing.T) {
 	}
 }
 
+// A worker that always seemed disconnected would keep a crashed worker's subscriptions waiting for ever.
+func TestIsDisconnected_IsFalseForAClientThatClosesAfterEveryReply(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		m, _ := leading("a")
+		name := state.Name("g", "a")
+		for _, isFirst := range []bool{true, false} {
+			time.Sleep(time.Second)
+			link := Link{Name: name, Received: time.Now()}
+			m.Reconnected(name)
+			m.ConnectionClosedAfterReply(link)
+			assert.Equal(t, isFirst, m.isDisconnected(name))
+		}
+	})
+}
+
 // untilStale returns how long it takes until a peer times out.
 func untilStale(m *Monitor, d *state.Draft) time.Duration {
 	began := time.Now()

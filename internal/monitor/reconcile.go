@@ -44,6 +44,7 @@ func (m *Monitor) Reconcile(d *state.Draft) {
 	d.QuietUntil = m.GraceUntil(d.Now)
 	d.UnheardUntil = m.afterRestart(d.Now, m.rules.ShortestTimeout())
 	d.Heard = m.Presence.LastSeen
+	d.Disconnected = m.isDisconnected
 	m.scales.updateWeights(d)
 	unrecorded := takeover.MarkDelivered(d, m.delivered.take())
 	m.delivered.add(unrecorded...)

@@ -26,6 +26,8 @@ type Draft struct {
 	UnheardUntil time.Time
 	// Heard returns when a peer's newest heartbeat arrived, which is not stored. Read it with LastHeard.
 	Heard func(peer string) time.Time
+	// Disconnected, if set, reports whether a peer's long poll has lost its connection, and has not been renewed.
+	Disconnected func(peer string) bool
 	// PreviousHeartbeat is when the previous heartbeat arrived from the peer that is being updated, or zero if there
 	// was none.
 	PreviousHeartbeat time.Time

@@ -71,6 +71,20 @@ type link struct {
 	leading []*entrance
 	// answered is when the newest heartbeat was sent whose answer has arrived.
 	answered time.Time
+	// refuses is true while a firewall rejects the worker's connections. resets end the requests that are under way.
+	refuses bool
+	resets  map[*http.Request]context.CancelFunc
+}
+
+func (l *link) setRefuses(refuses bool) {
+	l.edit(func() {
+		l.refuses = refuses
+		if refuses {
+			for _, reset := range l.resets {
+				reset()
+			}
+		}
+	})
 }
 
 func (l *link) edit(change func()) {
@@ -122,12 +136,17 @@ var errNoLeader = errors.New("no replica leads")
 
 // forward asks a replica that believes to lead, and reads its whole answer.
 func (l *link) forward(r *http.Request) (*http.Response, error) {
+	ctx, reset := context.WithCancel(r.Context())
+	defer reset()
+	r = r.WithContext(ctx)
 	var to *entrance
 	l.edit(func() {
-		if len(l.leading) > 0 {
+		l.resets[r] = reset
+		if len(l.leading) > 0 && !l.refuses {
 			to = l.leading[l.rnd.IntN(len(l.leading))]
 		}
 	})
+	defer l.edit(func() { delete(l.resets, r) })
 	if to == nil {
 		return nil, errNoLeader
 	}

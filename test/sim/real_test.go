@@ -60,6 +60,7 @@ func (f *fleet) readReports() {
 func (f *fleet) startReal(p *process) {
 	ctx, leave := context.WithCancel(context.WithoutCancel(f.t.Context()))
 	way := &link{rnd: rand.New(rand.NewPCG(f.seed, uint64(len(f.processes)))), weather: calm}
+	way.resets = map[*http.Request]context.CancelFunc{}
 	handlers := map[string]client.Handler{}
 	for _, names := range p.canServe {
 		handlers[names] = func(ctx context.Context, share *client.Share) error { return f.serve(ctx, p, share) }

@@ -31,14 +31,15 @@ func (o *placementUpdate) awaitsCutOffOwner() bool {
 		o.isGroupSilent() && o.waitsUntil(o.d.Now.Truncate(time.Second).Add(time.Second), then)
 }
 
-// isGroupSilent reports whether every one of a sample of the group's healthy workers has missed a heartbeat. Workers
-// that are cut off together time out one by one.
+// isGroupSilent reports whether every one of a sample of the group's healthy workers has missed a heartbeat or lost
+// its connection. Workers that are cut off together time out one by one.
 func (o *placementUpdate) isGroupSilent() bool {
 	const sampled = 20
 	limit := o.r.Timeout(o.d, o.Group) / 2
 	silent := 0
 	for p := range o.d.WorkersByLoad(o.Group) {
-		if o.d.Now.Sub(o.d.LastHeard(p)) <= limit {
+		isDisconnected := o.d.Disconnected != nil && o.d.Disconnected(p.Name())
+		if !isDisconnected && o.d.Now.Sub(o.d.LastHeard(p)) <= limit {
 			return false
 		}
 		silent++
@@ -47,6 +48,15 @@ func (o *placementUpdate) isGroupSilent() bool {
 		}
 	}
 	return silent > 0
+}
+
+// endsSilence reports whether a worker is back whose group may only have been cut off. That includes a worker that was
+// restarted meanwhile, unless its connection had closed, as it does in a crash.
+func endsSilence(c state.FleetChange) bool {
+	if c.Before == nil || c.After == nil || !c.Before.TimedOut() {
+		return false
+	}
+	return c.Before.Process() == c.After.Process() || c.Before.DisconnectedAt.Before(c.Before.LastSeen)
 }
 
 // resumeRun gives the subscription back to a returned owner that never stopped it, under its old token. It reports
@@ -70,6 +80,7 @@ func (o *placementUpdate) resumeRun(p *state.Peer) bool {
 	o.Run = state.RunState{
 		Version: run.Version, StartedAt: run.StartedAt, GrantedAt: run.GrantedAt, ReadyAt: cmp.Or(run.ReadyAt, o.Since),
 	}
+	o.Since = o.Run.ReadyAt
 	o.NotBefore = time.Time{}
 	o.AwaitsReturn = false
 	o.Crashed = false

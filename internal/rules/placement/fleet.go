@@ -55,7 +55,7 @@ func (r Rules) changeFleet(d *state.Draft, c state.FleetChange) {
 	if old == nil {
 		// A group that has crashed need not wait for more workers than it had.
 		f.Expected = r.sizeBeforeCrash(d, c.Group)
-		if c.Before != nil && c.After != nil && c.Before.TimedOut() && c.Before.Process() == c.After.Process() {
+		if endsSilence(c) {
 			f.ReturnsUntil = now.Add(r.Timeout(d, c.Group))
 		}
 	}
