@@ -70,6 +70,7 @@ func TestTheManualsCeleryWorkersCountOnlyWhileTheyConsume(t *testing.T) {
 	eventually(t, "a worker that is blocked without its broker does not count", lastEventIs(short))
 	link.Restore()
 	eventually(t, "it has reconnected again", lastEventIs(staffed))
+	assert.Len(t, s.events(staffed), 3, "the alarm ends only when the worker is back")
 
 	first.signal(syscall.SIGTERM)
 	code, _ := first.awaitExit()

@@ -190,7 +190,9 @@ func TestWhenANodeTakesManyGroupsTheChatHearsOfAll(t *testing.T) {
 				}
 				d.begin()
 				d.play(action{name: "a lost node", play: (*day).loseNode}, surroundings()[0])
+				time.Sleep(5 * time.Minute)
 				assert.Len(t, d.receivers.all(), 2, d.story())
+				d.checkRoom("no further message", func(bodies []string) bool { return len(bodies) == 0 })
 			})
 		})
 	}
