@@ -3,6 +3,7 @@
 package main
 
 import (
+	"cmp"
 	"embed"
 	"encoding/json"
 	"errors"
@@ -43,6 +44,9 @@ func errorsPage() (any, error) { return api.ProblemTypes(), nil }
 // schema is the part of a JSON Schema that the page of events shows.
 type schema struct {
 	Description string             `json:"description"`
+	Type        any                `json:"type"`
+	Format      string             `json:"format"`
+	Enum        []string           `json:"enum"`
 	Examples    []string           `json:"examples"`
 	Required    []string           `json:"required"`
 	Properties  map[string]*schema `json:"properties"`
@@ -75,7 +79,7 @@ func eventsPage() (any, error) {
 	for _, name := range order {
 		families = append(families, s.family(name, types[name]))
 	}
-	return map[string]any{"Families": families}, nil
+	return map[string]any{"Families": families, "Keys": s.Defs["data"].Properties}, nil
 }
 
 func (s *schema) family(name string, types []string) eventFamily {
@@ -108,4 +112,14 @@ func (s *schema) keys() []string {
 		}
 	}
 	return keys
+}
+
+// Form describes the values that a key can have, apart from null.
+func (s *schema) Form() string {
+	name := s.Type
+	if alternatives, nullable := name.([]any); nullable {
+		name = alternatives[0]
+	}
+	values := slices.DeleteFunc(slices.Clone(s.Enum), func(value string) bool { return value == "" })
+	return cmp.Or(codes(values), s.Format, fmt.Sprint(name))
 }

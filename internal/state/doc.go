@@ -48,7 +48,9 @@
 //	secret/logouts/     a principal's ended sessions
 //	secret/credential/  an entry of the token file, as the audit has last seen it
 //	secret/rollout/     a rollout of a group
+//	secret/rollout-log/ the samples and crashes of a rollout of either kind
 //	secret/checkpoint/  what a subscription's owner leaves for the next
+//	secret/checkpoint-alarm/  an alarm about a checkpoint that has gone back, or is not stored
 //	secret/former/      a value that a checkpoint had, for an undo
 //	secret/earlier/     such a value, after a later loss with the same cause
 //	secret/peer-alarm/  an alarm about a peer's orphans, or about a stuck or overdue peer
@@ -60,6 +62,8 @@
 //	secret/watched-versions/  the versions that they run in a group, or ran last
 //	secret/refusal/     why a worker's message was refused
 //	secret/bus-outage/  since when the bus has been unavailable
+//	secret/bus-trouble/ the alarm about that, which spans outages that follow each other closely
+//	secret/store-alarm/ the alarm about a store that is filling up
 //	secret/suspension/  for how long crash detection has been suspended
 //	secret/journal/     the newest entry that has lost events
 //	secret/features/    the features in use: see feature_list.go

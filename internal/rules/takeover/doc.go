@@ -27,6 +27,7 @@
 //	open*     acknowledged   its target accepts it
 //	open*     covered        its target reports all its subscriptions
 //	open*     expired        its time passes, or the target of a planned one leaves
+//	open*     expired        an operator withdraws it, or all its orphans are dismissed or removed
 //
 //	* open: pending or delivered
 package takeover
