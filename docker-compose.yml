@@ -43,7 +43,7 @@ x-settings: &settings
   COORDSVC_CONSUL_ADDR: consul:8500
   # Consul's agent calls here every second, so that a killed leader is replaced within seconds.
   COORDSVC_CONSUL_CHECK_LISTEN: 0.0.0.0:8089
-  COORDSVC_AMQP_URL: amqp://coordsvc@rabbitmq:5672/
+  COORDSVC_BUS_URL: amqp://coordsvc@rabbitmq:5672/
   COORDSVC_BUS_PASSWORD: ${RABBITMQ_PASSWORD:-coordsvc}
   COORDSVC_LOG_FORMAT: json
 

@@ -14,27 +14,13 @@ import (
 	"github.com/coordsvc/coordsvc/internal/bus"
 	"github.com/coordsvc/coordsvc/internal/bus/kafkabus"
 	"github.com/coordsvc/coordsvc/internal/bus/redisbus"
-	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/transport/endpoint"
 )
 
-// bus merges the settings --bus-* and --amqp-*.
-func (o *Options) bus() BusOptions {
-	inFile, _ := o.Bus.readURL() // validation reports this error
-	merged := BusOptions{
-		URL: endpoint.WithPassword(cmp.Or(o.Bus.URL, o.AMQP.URL, inFile), o.Bus.Password), Prefix: o.Bus.Prefix,
-		Bindings:          slices.Concat(o.Bus.Bindings, o.AMQP.Bindings),
-		PublishHeartbeats: o.Bus.PublishHeartbeats || o.AMQP.PublishHeartbeats,
-		TLS: endpoint.TLSFiles{
-			CAFile:   cmp.Or(o.Bus.TLS.CAFile, o.AMQP.TLS.CAFile),
-			CertFile: cmp.Or(o.Bus.TLS.CertFile, o.AMQP.TLS.CertFile),
-			KeyFile:  cmp.Or(o.Bus.TLS.KeyFile, o.AMQP.TLS.KeyFile),
-		},
-	}
-	if merged.Prefix == model.TopicPrefix {
-		merged.Prefix = o.AMQP.Prefix
-	}
-	return merged
+// effectiveURL returns the bus's URL with its password, or "" if there is no bus.
+func (o *BusOptions) effectiveURL() string {
+	inFile, _ := o.readURL() // validation reports this error
+	return strings.TrimSpace(endpoint.WithPassword(cmp.Or(o.URL, inFile), o.Password))
 }
 
 // readURL returns the URL in URLFile, or "" if that is not set.
@@ -48,11 +34,11 @@ func (o *BusOptions) readURL() (string, error) {
 
 // newBus chooses the adapter by the URL's scheme. It does not connect.
 func newBus(o *Options, tracer trace.Tracer, admit bus.Admit, log *slog.Logger) (bus.Adapter, error) {
-	settings := o.bus()
 	config := coreConfig(o)
 	shortest := config.ShortestTimeout()
 	options := bus.Options{
-		URL: strings.TrimSpace(settings.URL), TLS: settings.TLS, Prefix: settings.Prefix, Bindings: settings.Bindings,
+		URL: o.Bus.effectiveURL(), TLS: o.Bus.TLS, Prefix: o.Bus.Prefix,
+		Bindings: slices.Concat(o.Bus.Bindings, o.AMQPBindings),
 		Cluster: o.Cluster, Identity: o.Identity, Logger: log, Tracer: tracer, Admit: admit,
 		HeartbeatTimeout: config.LongestTimeout(), BacklogAfter: shortest / 3,
 		// Keep the delay well below the heartbeat timeout, so that all replicas reconnect before their workers would
@@ -79,29 +65,23 @@ func newBus(o *Options, tracer trace.Tracer, admit bus.Admit, log *slog.Logger) 
 
 func (v *validator) bus(o *Options) {
 	before := len(v.problems)
-	if o.Bus.URL != "" && o.AMQP.URL != "" && o.Bus.URL != o.AMQP.URL {
-		v.addError("bus-url", "and amqp-url are both set, but the service uses one bus")
-	}
 	if _, err := o.Bus.readURL(); err != nil {
 		v.addError("bus-url-file", "%v", err)
-	} else if o.Bus.URLFile != "" && o.Bus.URL+o.AMQP.URL != "" {
-		v.addError("bus-url-file", "contradicts bus-url and amqp-url: set one of them")
+	} else if o.Bus.URLFile != "" && o.Bus.URL != "" {
+		v.addError("bus-url-file", "contradicts bus-url: set one of them")
 	}
-	v.busSettings(&o.Bus, o.bus().Prefix, "bus", "bus-prefix")
-	v.busSettings(&o.AMQP, o.bus().Prefix, "amqp", "amqp-exchange")
+	v.busSettings(o)
 	v.senders(o)
-	if o.bus().URL == "" || len(v.problems) > before {
+	if o.Bus.effectiveURL() == "" || len(v.problems) > before {
 		return
 	}
 	// Use the defaults for the other settings, whose errors are reported separately.
 	others := Defaults()
 	others.Bus = o.Bus
-	others.AMQP = o.AMQP
+	others.AMQPBindings = o.AMQPBindings
 	setting := "bus-url"
 	if o.Bus.URLFile != "" {
 		setting = "bus-url-file"
-	} else if o.Bus.URL == "" {
-		setting = "amqp-url"
 	}
 	if _, err := newBus(&others, nil, nil, slog.New(slog.DiscardHandler)); err != nil {
 		v.addError(setting, "%v", err)
@@ -112,22 +92,24 @@ func (v *validator) senders(o *Options) {
 	const setting = "amqp-require-user-id"
 	switch {
 	case !o.AMQPRequireUserID:
-	case !strings.HasPrefix(strings.ToLower(strings.TrimSpace(o.bus().URL)), "amqp"):
+	case !strings.HasPrefix(strings.ToLower(o.Bus.effectiveURL()), "amqp"):
 		v.addError(setting, "needs RabbitMQ as the bus-url; no other broker names a message's sender")
 	case o.AuthFile == "":
 		v.addError(setting, "needs auth-file, with a token for each RabbitMQ user under that user's name")
 	}
 }
 
-// busSettings validates the settings --bus-* or --amqp-*, as family says. prefix is the effective topic prefix.
-func (v *validator) busSettings(o *BusOptions, prefix, family, prefixSetting string) {
-	if o.Prefix == "" || len(o.Prefix) > 127 {
-		v.addError(prefixSetting, "must be 1 to 127 bytes")
+func (v *validator) busSettings(o *Options) {
+	if o.Bus.Prefix == "" || len(o.Bus.Prefix) > 127 {
+		v.addError("bus-prefix", "must be 1 to 127 bytes")
 	}
-	if err := bus.CheckBindings(o.Bindings, prefix); err != nil {
-		v.addError(family+"-bind", "%v", err)
+	if err := bus.CheckBindings(o.Bus.Bindings, o.Bus.Prefix); err != nil {
+		v.addError("bus-bind", "%v", err)
 	}
-	if (o.TLS.CertFile == "") != (o.TLS.KeyFile == "") {
-		v.addError(family+"-cert-file", "a client certificate needs both %s-cert-file and %[1]s-key-file", family)
+	if err := bus.CheckBindings(o.AMQPBindings, o.Bus.Prefix); err != nil {
+		v.addError("amqp-bind", "%v", err)
+	}
+	if (o.Bus.TLS.CertFile == "") != (o.Bus.TLS.KeyFile == "") {
+		v.addError("bus-cert-file", "a client certificate needs both bus-cert-file and bus-key-file")
 	}
 }

@@ -52,7 +52,7 @@ func (e *engines) open(ctx context.Context, o *Options, listen net.Addr, log *sl
 		return err
 	}
 	e.bus = ports.NoBus{Since: time.Now()}
-	if o.bus().URL == "" && o.Bus.URLFile == "" {
+	if o.Bus.URL == "" && o.Bus.URLFile == "" {
 		return nil
 	}
 	broker, err := newBus(o, e.tracer, e.admitSender, log)

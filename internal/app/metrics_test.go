@@ -60,7 +60,7 @@ func exported(t *testing.T) string {
 	t.Helper()
 	o := options(t)
 	o.Build = app.Build{Version: "v9"}
-	o.AMQP.URL = "amqp://127.0.0.1:1/"
+	o.Bus.URL = "amqp://127.0.0.1:1/"
 	o.Groups = map[string]app.GroupOptions{"orders": {Quotas: map[model.Resource]int{model.ResourceNames: 1}}}
 	s := start(t, o)
 	s.call(http.MethodPost, "/v1/heartbeats", map[string]any{"instance_id": "w1", "group": "orders"})

@@ -79,8 +79,9 @@ type Options struct {
 	LogLevel  slog.Level
 	LogFormat string
 
-	// Bus has the settings --bus-*, and AMQP the older --amqp-*, which apply where Bus has its defaults.
-	Bus, AMQP BusOptions
+	Bus BusOptions
+	// AMQPBindings are read like Bus.Bindings, but nothing is published to them.
+	AMQPBindings []bus.Binding
 	// AMQPRequireUserID refuses a message unless its user-id names a token that may speak for its instance.
 	AMQPRequireUserID bool
 
@@ -260,7 +261,6 @@ func Defaults() Options {
 		LogLevel:  slog.LevelInfo,
 		LogFormat: telemetry.LogFormatText,
 		Bus:       BusOptions{Prefix: model.TopicPrefix},
-		AMQP:      BusOptions{Prefix: model.TopicPrefix},
 		Store:     StoreOptions{Lease: 4 * time.Second},
 		Postgres:  PostgresOptions{Schema: "coordsvc", Lease: 2 * time.Second},
 		Kubernetes: KubernetesOptions{

@@ -213,7 +213,7 @@ func (p *parts) buildCoordinator() {
 	c := coordinator.Options{
 		Store: p.ledger, StoreKind: p.storeKind, Keys: p.keys, Elector: p.elector, Bus: p.bus,
 		LeaseSettings: storeNamed(p.options.store()).lease,
-		Origin:        p.options.Origin(), PublishHeartbeats: p.options.bus().PublishHeartbeats,
+		Origin:        p.options.Origin(), PublishHeartbeats: p.options.Bus.PublishHeartbeats,
 		Rules:  rules.Rules{Config: config, Sending: p.webhookOptions().NotifySettings()},
 		Limits: messageLimits(&p.options), JournalSize: p.options.JournalSize, AuditSize: p.options.AuditSize,
 		AutoAssign: autoAssign(&p.options),

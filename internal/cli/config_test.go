@@ -42,7 +42,7 @@ func TestConfigCheckShowsWhatIsInForceAndItIsAConfiguration(t *testing.T) {
 	}
 	assert.NotContains(t, out, "hunter2")
 
-	again := writeFile(t, strings.ReplaceAll(out, `amqp_url: ""`, "#"))
+	again := writeFile(t, out)
 	code, second, errOut := execute(t, nil, "config", "check", "--config", again)
 	require.Equal(t, exitOK, code, errOut)
 	strip := func(text string) (lines []string) {

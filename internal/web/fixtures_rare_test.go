@@ -206,7 +206,7 @@ func replicated() *stage {
 	s.settings = []model.Setting{
 		{Name: "listen", Value: "0.0.0.0:8080", Origin: "flag --listen"},
 		{Name: "heartbeat-timeout", Value: "15s", Origin: "default"},
-		{Name: "amqp-url", Value: "amqps://coordsvc:xxxxx@rabbitmq.internal:5671/", Origin: "environment COORDSVC_AMQP_URL"}, //nolint:gosec // redacted
+		{Name: "bus-url", Value: "amqps://coordsvc:xxxxx@rabbitmq.internal:5671/", Origin: "environment COORDSVC_BUS_URL"}, //nolint:gosec // redacted
 		{Name: "trusted-proxies", Value: "", Origin: "default"},
 		{Name: "groups.orders.heartbeat-timeout", Value: "5s", Origin: "/etc/coordsvc/coordsvc.yaml, line 12"},
 	}

@@ -36,7 +36,7 @@ func onBoth(t *testing.T, rabbit *engine.RabbitMQ, replicas int, args ...string)
 
 func startOnBoth(t *testing.T, c *cluster, broker string, replicas int) *cluster {
 	t.Helper()
-	c.args = append(c.args, "--amqp-url", broker, "--amqp-exchange", c.name)
+	c.args = append(c.args, "--bus-url", broker, "--bus-prefix", c.name)
 	for i := range replicas {
 		c.replicas = append(c.replicas, c.start(i))
 	}
@@ -236,7 +236,7 @@ func TestHeartbeatsOfADeadWorkerThatWaitedDoNotKeepItAlive(t *testing.T) {
 func TestWhatComesInOverHTTPIsPublishedInTheOriginalForm(t *testing.T) {
 	t.Parallel()
 	rabbit := rabbitMQOf(t)
-	c := onBoth(t, rabbit, 1, "--amqp-publish-heartbeats")
+	c := onBoth(t, rabbit, 1, "--bus-publish-heartbeats")
 	w := newWorker(t, rabbit, c.name)
 	heartbeats, shutdowns := w.listen(topicHeartbeat), w.listen(topicShutdown)
 	sent := time.Now()
@@ -297,7 +297,7 @@ func TestABrokerThatFallsSilentMakesNobodyStale(t *testing.T) {
 	rabbit := rabbitMQOf(t)
 	broker, proxy := throughProxy(t, rabbit)
 	c := newCluster(t, consulOf(t).Addr(1))
-	c.args = []string{"--amqp-url", broker, "--amqp-exchange", c.name, "--heartbeat-timeout", "8s"}
+	c.args = []string{"--bus-url", broker, "--bus-prefix", c.name, "--heartbeat-timeout", "8s"}
 	c.replicas = []*service{c.start(0), c.start(1)}
 	leader := c.replicas[c.leader()]
 	eventually(t, "the bus is up", func() bool { return leader.reasons() == "[]" })
@@ -324,7 +324,7 @@ func TestABrokerThatFallsSilentMakesNobodyStale(t *testing.T) {
 // aloneOnRabbitMQ starts a service with the embedded store and a timeout of 6 s, and waits for its bus.
 func aloneOnRabbitMQ(t *testing.T, dir, broker, name string) *service {
 	t.Helper()
-	s := serve(t, dir, "--amqp-url", broker, "--amqp-exchange", name, "--cluster", name, "--heartbeat-timeout", "6s")
+	s := serve(t, dir, "--bus-url", broker, "--bus-prefix", name, "--cluster", name, "--heartbeat-timeout", "6s")
 	eventually(t, "the bus is up", func() bool { return s.reasons() == "[]" })
 	return s
 }

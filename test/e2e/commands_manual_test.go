@@ -43,13 +43,13 @@ func TestOperatorCommandsOfTheManualWorkWithAndWithoutATokenFile(t *testing.T) {
 	}
 }
 
-// An empty COORDSVC_AMQP_URL is what a pod gets from a Secret without RabbitMQ.
+// An empty COORDSVC_BUS_URL is what a pod gets from a Secret without RabbitMQ.
 func TestASingleReplicaHasThePartsAndVariablesOfTheManual(t *testing.T) {
 	t.Parallel()
 	cert := engine.NewCertificate(t)
 	file := filepath.Join(t.TempDir(), "tokens.yaml")
 	token := newToken(t, file, "admin")
-	s, err := tryServeIn(t, []string{"COORDSVC_AMQP_URL="}, t.TempDir(),
+	s, err := tryServeIn(t, []string{"COORDSVC_BUS_URL="}, t.TempDir(),
 		"--auth-file", file, "--tls-cert-file", cert.File, "--tls-key-file", cert.KeyFile)
 	require.NoError(t, err)
 	s.secure(cert)

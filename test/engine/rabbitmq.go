@@ -13,7 +13,7 @@ func StartRabbitMQ(tb testing.TB, nodes int) *RabbitMQ {
 }
 
 // URL is the amqp:// URL of node n, with the credentials of an administrator.
-func (r *RabbitMQ) URL(n int) string { return r.list("COORDSVC_AMQP_URL", n) }
+func (r *RabbitMQ) URL(n int) string { return r.list("COORDSVC_BUS_URL", n) }
 
 // Ctl runs rabbitmqctl on the first node that runs and answers what it printed; a call takes about a second.
 func (r *RabbitMQ) Ctl(args ...string) (string, error) {

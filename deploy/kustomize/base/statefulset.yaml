@@ -79,7 +79,7 @@ spec:
               value: http://$(HOST_IP):8500
             - name: COORDSVC_CONSUL_CHECK_ADDRESS
               value: $(POD_IP):8089
-            - name: COORDSVC_AMQP_URL
+            - name: COORDSVC_BUS_URL
               valueFrom:
                 secretKeyRef:
                   name: coordsvc-engines

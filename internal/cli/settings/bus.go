@@ -1,6 +1,8 @@
 package settings
 
 import (
+	"strings"
+
 	"github.com/coordsvc/coordsvc/internal/app"
 	"github.com/coordsvc/coordsvc/internal/bus"
 	"github.com/coordsvc/coordsvc/internal/cli/parse"
@@ -43,26 +45,23 @@ func busSettings() []*setting {
 			func(o *app.Options) *string { return &o.Bus.TLS.CertFile }),
 		text("bus-key-file", "<file>", "PEM key of that certificate.",
 			func(o *app.Options) *string { return &o.Bus.TLS.KeyFile }),
+		typed("amqp-bind", "<bindings>", "As --bus-bind, but coordsvc publishes nothing there.",
+			func(o *app.Options) *[]bus.Binding { return &o.AMQPBindings },
+			parseBindings(false), commaSeparated(bus.Binding.String)),
 		toggle("amqp-require-user-id", "RabbitMQ: accept a message only if its user-id names a token for that worker.",
 			func(o *app.Options) *bool { return &o.AMQPRequireUserID }),
 	}
 }
 
-func amqpSettings() []*setting {
-	return []*setting{
-		serverURL("amqp-url", "As --bus-url.", func(o *app.Options) *string { return &o.AMQP.URL }),
-		text("amqp-exchange", "<name>", "As --bus-prefix.", func(o *app.Options) *string { return &o.AMQP.Prefix }),
-		typed("amqp-bind", "<bindings>", "As --bus-bind, but coordsvc publishes nothing there.",
-			func(o *app.Options) *[]bus.Binding { return &o.AMQP.Bindings },
-			parseBindings(false), commaSeparated(bus.Binding.String)),
-		toggle("amqp-publish-heartbeats", "As --bus-publish-heartbeats.",
-			func(o *app.Options) *bool { return &o.AMQP.PublishHeartbeats }),
-		text("amqp-ca-file", "<file>", "As --bus-ca-file.", func(o *app.Options) *string { return &o.AMQP.TLS.CAFile }),
-		text("amqp-cert-file", "<file>", "As --bus-cert-file.",
-			func(o *app.Options) *string { return &o.AMQP.TLS.CertFile }),
-		text("amqp-key-file", "<file>", "As --bus-key-file.",
-			func(o *app.Options) *string { return &o.AMQP.TLS.KeyFile }),
+// busSettingFor returns the setting that is meant by an unknown name such as AMQP_URL or amqp_exchange, or nil.
+func busSettingFor(unknown string) *setting {
+	rest, isAMQP := strings.CutPrefix(strings.ToLower(unknown), "amqp_")
+	for _, s := range busSettings() {
+		if isAMQP && s.key() == "bus_"+strings.Replace(rest, "exchange", "prefix", 1) {
+			return s
+		}
 	}
+	return nil
 }
 
 func parseBindings(replies bool) func(string) ([]bus.Binding, error) {

@@ -118,7 +118,9 @@ func (l *loader) unknownVariable(variable string, known []string) {
 	stem := strings.TrimPrefix(variable, EnvPrefix)
 	family, _, _ := strings.Cut(stem, "_")
 	hint := spelling.DidYouMean(variable, known)
-	if meant := cmp.Or(spelling.NearMiss(stem, stems), spelling.SameExceptStyle(stem+"_FILE", stems)); meant != "" {
+	if s := busSettingFor(stem); s != nil { // if it were ignored, the service would start without its bus
+		hint = "; use " + s.env()
+	} else if meant := cmp.Or(spelling.NearMiss(stem, stems), spelling.SameExceptStyle(stem+"_FILE", stems)); meant != "" {
 		hint = "; did you mean " + EnvPrefix + meant + "?"
 	} else if !slices.ContainsFunc(stems, func(s string) bool { return strings.HasPrefix(s, family+"_") }) {
 		l.warnings = append(l.warnings, variable+" is ignored: there is no such setting"+hint)
@@ -160,6 +162,9 @@ func (l *loader) fromFile(path string, result *Config) {
 		name, known := keys[key]
 		if !known {
 			hint := spelling.DidYouMean(key, slices.Collect(maps.Keys(keys)))
+			if s := busSettingFor(key); s != nil {
+				hint = "; use " + s.key()
+			}
 			l.faults = append(l.faults, fmt.Sprintf("%s: there is no such setting%s", g, hint))
 			continue
 		}

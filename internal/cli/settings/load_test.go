@@ -46,7 +46,7 @@ func TestSettings_EverySettingReadsWhatItWrites(t *testing.T) {
 	}
 	// Other programs rely on these names.
 	for _, name := range []string{
-		"listen", "data-dir", "identity", "cluster", "heartbeat-timeout", "amqp-url", "amqp-exchange",
+		"listen", "data-dir", "identity", "cluster", "heartbeat-timeout", "bus-url", "bus-prefix",
 		"consul-addr", "consul-session-ttl", "log-level", "log-format", "read-only", "base-path", "trusted-proxies",
 		"webhook-retry-schedule",
 	} {
@@ -214,8 +214,15 @@ func TestLoad_WhatIsWrongIsNamedWithItsPlaceAndWhatWouldBeRight(t *testing.T) {
 			flags: map[string]string{"identity": "a\nb"}, want: []string{"--identity: must be 1 to 255 bytes"},
 		},
 		"rabbitmq": {
-			environ: []string{"COORDSVC_AMQP_URL=http://u:hunter2@h"},
-			want:    []string{"COORDSVC_AMQP_URL: must begin with amqp://, redis://"},
+			environ: []string{"COORDSVC_BUS_URL=http://u:hunter2@h"},
+			want:    []string{"COORDSVC_BUS_URL: must begin with amqp://, redis://"},
+		},
+		"the bus under RabbitMQ's name": {
+			environ: []string{"COORDSVC_AMQP_URL=amqp://u:hunter2@h"}, file: "amqp_exchange: events",
+			want: []string{
+				"COORDSVC_AMQP_URL: there is no such setting; use COORDSVC_BUS_URL",
+				"amqp_exchange: there is no such setting; use bus_prefix",
+			},
 		},
 		"binding": {
 			environ: []string{"COORDSVC_AMQP_BIND=events=orders, =x"},
@@ -299,7 +306,7 @@ func TestLoad_OtherVariablesWithOurPrefixAreLeftAlone(t *testing.T) {
 func TestShownSettings_TheDashboardShowsSettingsWithoutSecretsAndWithTheirOrigin(t *testing.T) {
 	config, err := load(t, "groups:\n  my orders:\n    heartbeat_timeout: 2s\n",
 		[]string{
-			"COORDSVC_AMQP_URL=amqp://u:hunter2@rabbit:5672/", "COORDSVC_WEBHOOK_PROXY=http://u:hunter2@proxy:3128",
+			"COORDSVC_BUS_URL=amqp://u:hunter2@rabbit:5672/", "COORDSVC_WEBHOOK_PROXY=http://u:hunter2@proxy:3128",
 			"COORDSVC_CONSUL_ADDR=http://u:hunter2@consul:8500",
 		},
 		map[string]string{"identity": "a"})

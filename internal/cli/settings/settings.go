@@ -68,7 +68,6 @@ const (
 	sectionConsul     = "Consul, for several replicas"
 	sectionKubernetes = "Kubernetes, for several replicas and for ServiceAccount tokens"
 	sectionBus        = "Message bus: RabbitMQ, Redis or Kafka"
-	sectionRabbitMQ   = "Other names of the bus's settings"
 )
 
 // settings returns all settings. The flags, the variables, the file's keys, the help and `config check` are derived
@@ -170,7 +169,6 @@ func settings() []*setting {
 	in(sectionConsul, consulSettings()...)
 	in(sectionKubernetes, kubernetesSettings()...)
 	in(sectionBus, busSettings()...)
-	in(sectionRabbitMQ, amqpSettings()...)
 	return all
 }
 

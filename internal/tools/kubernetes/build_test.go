@@ -237,7 +237,7 @@ func TestTheChartRefusesWhatCannotWork(t *testing.T) {
 			"auth: {insecureNoAuth: true, existingSecret: own}", "auth.insecureNoAuth",
 		},
 		"a setting that the chart makes":    {`settings: {COORDSVC_LISTEN: ":9"}`, "settings.COORDSVC_LISTEN"},
-		"a secret among the settings":       {"settings: {COORDSVC_AMQP_URL: x}", "settings.COORDSVC_AMQP_URL"},
+		"a secret among the settings":       {"settings: {COORDSVC_BUS_URL: x}", "settings.COORDSVC_BUS_URL"},
 		"a setting by its flag":             {"settings: {log-level: debug}", "log-level"},
 		"no time to stop":                   {"preStopSleepSeconds: 20", "terminationGracePeriodSeconds"},
 		"everybody by an empty list":        {"networkPolicy: {checkFrom: []}", "checkFrom"},

@@ -70,7 +70,7 @@ rabbitmq: {existingSecret: ""}
 	assert.NotNil(t, pod.Affinity.NodeAffinity)
 	env := environment(t, &all, set.Spec.Template, &c, nil)
 	assert.Equal(t, "400MiB", env["GOMEMLIMIT"])
-	assert.NotContains(t, env, "COORDSVC_AMQP_URL")
+	assert.NotContains(t, env, "COORDSVC_BUS_URL")
 	assert.Equal(t, "ca", pod.Volumes[len(pod.Volumes)-1].Name)
 	assert.Equal(t, "/etc/ca", c.VolumeMounts[len(c.VolumeMounts)-1].MountPath)
 	assert.Nil(t, pod.SecurityContext.RunAsUser)
@@ -136,5 +136,5 @@ func TestTheManualsSidecarAndTheBusArrive(t *testing.T) {
 	assert.EqualValues(t, "Always", *pod.InitContainers[0].RestartPolicy)
 	env := environment(t, &all, set.Spec.Template, &c, nil)
 	assert.True(t, mounted(pod, &c, env["COORDSVC_BUS_URL_FILE"]))
-	assert.NotContains(t, env, "COORDSVC_AMQP_URL")
+	assert.NotContains(t, env, "COORDSVC_BUS_URL")
 }

@@ -150,7 +150,7 @@ spec:
             - name: COORDSVC_BUS_URL_FILE
               value: /etc/coordsvc/bus/url
             {{- else if .Values.rabbitmq.existingSecret }}
-            - name: COORDSVC_AMQP_URL
+            - name: COORDSVC_BUS_URL
               valueFrom:
                 secretKeyRef:
                   name: {{ .Values.rabbitmq.existingSecret }}

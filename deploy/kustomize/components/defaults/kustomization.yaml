@@ -17,7 +17,7 @@ patches:
                 env:
                   - name: COORDSVC_KUBERNETES_URL
                     value: https://$(KUBERNETES_SERVICE_HOST):$(KUBERNETES_SERVICE_PORT)
-                  - name: COORDSVC_AMQP_URL
+                  - name: COORDSVC_BUS_URL
                     valueFrom:
                       secretKeyRef:
                         optional: true
