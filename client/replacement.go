@@ -20,8 +20,7 @@ const (
 	firstResponseWithin = time.Second
 )
 
-// ErrUnconfirmed means that the service could not be reached, or knows nothing of replacements, for the workload's
-// start_within.
+// ErrUnconfirmed means that the service could not be reached for the workload's start_within.
 var ErrUnconfirmed = errors.New("coordsvc has not confirmed the replacement")
 
 // Replace makes a worker with Options.JoinLater the replacement of a lost worker. It waits until those of the
@@ -39,8 +38,8 @@ func (w *Worker) Replace(ctx context.Context, subscriptions []string) ([]string,
 				})
 			})
 		var reason string
-		switch refused := refusalOf(err); {
-		case refused != nil && refused.Status != http.StatusNotFound: // an older leader lacks the route
+		switch {
+		case refusalOf(err) != nil:
 			return nil, err
 		case err != nil && time.Since(answeredAt) >= patience:
 			return nil, fmt.Errorf("%w for %s: %w", ErrUnconfirmed, patience, err)

@@ -42,7 +42,6 @@ func TestReplace_StartsNothingWithoutAConfirmation(t *testing.T) {
 		after        time.Duration
 	}{
 		"no server":                     {nil, nil, 5 * time.Minute},
-		"an older leader":               {serving(nil), serving(nil), 5 * time.Minute},
 		"an outage after a first reply": {deciding("wait", nil, nil), nil, time.Minute},
 	} {
 		synctest.Test(t, func(t *testing.T) {

@@ -9,8 +9,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// LastRelease is the commit of the only release that a store can be rolled back to.
-const LastRelease = string(state.Baseline)
+// LastRelease returns the commit of the only release that a store can be rolled back to.
+func LastRelease() string { return state.Baseline() }
 
 // UnsupportedFeature is a feature that the store uses, and that the last release does not have.
 type UnsupportedFeature struct {

@@ -20,16 +20,16 @@ func storeCheckCommand(s *streams) *cobra.Command {
 	client := &clientFlags{streams: s}
 	stopped := settings.NewFlags(s.environ)
 	cmd := &cobra.Command{
-		Use: "check --for COMMIT", Short: "List what the last release would refuse or lose", Args: cobra.NoArgs,
-		Long: `Before a rollback, list what the last release would refuse or lose, and exit with 1 if you have to
-remove something first. Pass an admin's token. If the service is stopped, pass serve's store
-settings instead.`,
+		Use: "check --for COMMIT", Short: "List what the last release lacks, before a rollback", Args: cobra.NoArgs,
+		Long: `Before a rollback, list the features in use that the last release lacks. Exit with 1 if that release
+would lose data, leak it, or run work twice. Pass an admin's token. If the service is stopped, pass
+serve's store settings instead.`,
 		Example: `  coordsvc store check --for "$RELEASE"
   coordsvc store check --for "$RELEASE" --data-dir ./coordsvc-data`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if !isLastRelease(commit) {
 				return usageError("--for: %q is not the last release; this version can be rolled back only to %s",
-					commit, app.LastRelease)
+					commit, app.LastRelease())
 			}
 			lacks, err := findLacks(cmd.Context(), client, stopped)
 			if err != nil {
@@ -50,7 +50,7 @@ settings instead.`,
 func isLastRelease(commit string) bool {
 	const shortest = 7
 	commit = strings.TrimSpace(commit)
-	return strings.HasPrefix(commit, app.LastRelease) || commit == app.LastRelease[:shortest]
+	return strings.HasPrefix(commit, app.LastRelease()) || commit == app.LastRelease()[:shortest]
 }
 
 func findLacks(ctx context.Context, client *clientFlags, stopped *settings.Flags) ([]app.UnsupportedFeature, error) {
@@ -73,9 +73,9 @@ func findLacks(ctx context.Context, client *clientFlags, stopped *settings.Flags
 }
 
 func printLacks(client *clientFlags, lacks []app.UnsupportedFeature) error {
-	const release = app.LastRelease
-	mustGo := slices.DeleteFunc(slices.Clone(lacks), func(l app.UnsupportedFeature) bool { return l.Remedy == "" })
-	mayStay := slices.DeleteFunc(slices.Clone(lacks), func(l app.UnsupportedFeature) bool { return l.Remedy != "" })
+	release := app.LastRelease()
+	mustGo := slices.DeleteFunc(slices.Clone(lacks), func(l app.UnsupportedFeature) bool { return !l.Blocks() })
+	mayStay := slices.DeleteFunc(slices.Clone(lacks), app.UnsupportedFeature.Blocks)
 	for _, l := range slices.Concat(mustGo, mayStay) {
 		client.printf("%s lacks %s%s\n  %s\n  %s\n", release, printable(l.Name), examplesOf(l), printable(l.Effect),
 			printable(cmp.Or(l.Remedy, "It can stay.")))

@@ -15,9 +15,10 @@ func TestBegin_RefusesAFeatureThatThisVersionLacks(t *testing.T) {
 		_, err := New(Options{Store: store}).Begin(t.Context(), "term")
 		return err
 	}
-	err := begin(`{"name": "quotas", "since": "abc1234", "remedy": "Delete the quotas."}`)
+	err := begin(`{"name": "quotas", "since": "abc1234", "effect": "It forgets them.", "remedy": "Delete them."}`)
 	require.ErrorIs(t, err, ErrCorrupt)
-	require.ErrorContains(t, err, "quotas, which needs version abc1234 or later. With that version: Delete the quotas.")
+	require.ErrorContains(t, err,
+		"quotas, which this version lacks. It forgets them. Start the newer version again, and do this first: Delete them.")
 	require.NoError(t, begin(`{"name": "colours", "since": "abc1234"}`), "it can stay")
 	require.NoError(t, begin(`{"name": "members", "since": "3a8643e", "remedy": "Remove them."}`), "it is released")
 }

@@ -31,7 +31,7 @@ type Workload struct {
 	// means never.
 	DismissAfter time.Duration `json:"dismiss_after_ns,omitempty"`
 	// StableFor is how long a version must last for its rollout to be complete.
-	StableFor time.Duration `json:"stable_for_ns,omitempty"`
+	StableFor time.Duration `json:"stable_for_ns"`
 	// MinWorkers is how many workers the group needs, or nil. 0 says that it may be left without any work.
 	MinWorkers *int `json:"min_workers,omitempty"`
 	// WatchOnly turns placement off.

@@ -25,18 +25,18 @@ type wallClock struct {
 func (m *Monitor) beginClock(v *state.State) {
 	now := m.opts.Now()
 	m.clock = wallClock{last: now}
-	for name, p := range v.Peers.All() {
+	for _, p := range v.Peers.All() {
 		since := model.Later(p.Since, p.LastSeen)
 		for o := range p.Episode.Open() {
 			since = model.Later(since, o.OpenedAt)
 		}
 		if ahead := since.Sub(now); ahead >= minClockStep {
-			m.clock.shifts = append(m.clock.shifts, state.ShiftPeer(name, -ahead))
+			m.clock.shifts = append(m.clock.shifts, state.ShiftPeer(p, -ahead))
 		}
 	}
-	for name, x := range v.Placements.All() {
+	for _, x := range v.Placements.All() {
 		if ahead := x.DownSince.Sub(now); ahead >= minClockStep {
-			m.clock.shifts = append(m.clock.shifts, state.ShiftPlacement(name, -ahead))
+			m.clock.shifts = append(m.clock.shifts, state.ShiftPlacement(x, -ahead))
 		}
 	}
 }
@@ -48,7 +48,7 @@ func (m *Monitor) followClock(d *state.Draft) {
 	if step.Abs() >= minClockStep {
 		m.opts.Logger.Warn("the system's clock has stepped", "step_seconds", step.Seconds())
 		m.Presence.ShiftClock(step)
-		c.shifts = append(c.shifts, d.Shifts(step)...)
+		c.shifts = append(c.shifts, m.opts.View().Shifts(step)...)
 	}
 	c.last = d.Now
 	for len(c.shifts) > 0 && !d.Full() {

@@ -1,6 +1,7 @@
 package rules
 
 import (
+	"encoding/json"
 	"fmt"
 	"slices"
 	"strconv"
@@ -217,13 +218,13 @@ func TestUpdateCrashes_ContinuesTheLoopOfAReleasedLeader(t *testing.T) {
 	t.Parallel()
 	w := newHearingWorld(t)
 	w.task(0, "a")
-	require.NoError(t, w.entry(func(d *state.Draft) error {
-		p := *w.peer("a")
-		p.Crashes = &state.Crashes{Count: 4, Since: start.Add(-time.Minute)}
-		d.PutPeer(&p)
-		d.EnqueueAll()
-		return nil
-	}))
+	p := *w.peer("a")
+	p.Crashes = &state.Crashes{Count: 4, Since: start.Add(-time.Minute)}
+	stored, err := json.Marshal(p)
+	require.NoError(t, err)
+	require.NoError(t, w.draft.Load(map[string][]byte{"peer/default/a": stored}))
+	w.draft.EnqueueAll()
+	w.tick()
 	assert.Equal(t, "a", w.draft.Crashes.Of(model.DefaultGroup, "s").AlarmID)
 	assert.Equal(t, 4, w.crashes())
 }

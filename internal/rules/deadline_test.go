@@ -5,10 +5,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/assert"
-	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/state"
 )
 
 func newYear(year int) time.Time { return time.Date(year, 1, 1, 0, 0, 0, 0, time.UTC) }
@@ -44,32 +42,5 @@ func TestShutdown_CapsTheDeadlineAtMaxDrain(t *testing.T) {
 			w.announce(&c.n)
 			assert.Equal(t, c.want, w.peer("a").Drain.Deadline)
 		})
-	}
-}
-
-// The record has the form in which version e4b7771 stored it.
-func drainingUntil(deadline time.Time) map[string][]byte {
-	now, end := start.Format(time.RFC3339), deadline.Format(time.RFC3339)
-	return map[string][]byte{"peer/default/w": []byte(`{"group":"default","id":"w","first_seen":"` + now +
-		`","status":"draining","since":"` + now + `","heard":"` + now + `","reported":["s"],"serves":["s"],"drains":1,` +
-		`"drain":{"intent":"graceful","initiated_at":"` + now + `","expected_completion_at":"` + end + `","deadline":"` +
-		end + `","received_at":"` + now + `","in_flight_count":0},"episodes":1,"episode":{"number":1,` +
-		`"cause":"draining","opened_at":"` + now + `","intent":"graceful","deadline":"` + end + `","heard":"` + now +
-		`","orphans":[{"id":"orp_1_1","subscription":"s","opened_at":"` + now + `","state":"open"}]}}`)}
-}
-
-func TestShortenEndlessDrains_RepairsOnlyImpossibleDeadlines(t *testing.T) {
-	t.Parallel()
-	day, year := start.Add(24*time.Hour), start.Add(model.MaxDrainSetting)
-	for stored, want := range map[time.Time]time.Time{year: year, newYear(2099): day, newYear(2600): day} {
-		w := newWorld(t, start, timeout)
-		require.NoError(t, w.draft.Load(drainingUntil(stored)))
-		w.draft.EnqueueAll()
-		w.tick()
-		p := w.draft.Peers.Get(state.Name(model.DefaultGroup, "w"))
-		assert.Equal(t, []time.Time{want, want, stored}, []time.Time{
-			p.Drain.Deadline, p.Episode.Deadline, p.Drain.ExpectedCompletionAt,
-		})
-		assert.Empty(t, w.says())
 	}
 }

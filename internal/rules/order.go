@@ -36,7 +36,6 @@ func (r *Rules) Heartbeat(d *state.Draft, hb *model.Heartbeat, alive bool, seen 
 // when the ledger entry is full, and continues in the next entry.
 func (r *Rules) Reconcile(d *state.Draft) {
 	peers.ForgetRestoredPeers(d)
-	r.Peers().ShortenEndlessDrains(d)
 	r.Peers().ExpireDrains(d)
 	for _, step := range []func(*state.Draft){
 		// First, apply the consequences of recent changes.

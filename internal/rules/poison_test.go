@@ -71,17 +71,6 @@ func TestCrash_ALoneSuspectLetsTheOthersProveThemselves(t *testing.T) {
 	assert.True(t, c.record("s").Resting)
 }
 
-func TestEndWaits_EndsTheEndlessRestOfAReleasedRecord(t *testing.T) {
-	t.Parallel()
-	c := alone(t, "")
-	c.fail("a", "s")
-	c.change("s", func(x *state.Placement) { x.Resting, x.RestCount, x.NotBefore = true, 6, time.Time{} })
-	c.wait(16*time.Minute - 1)
-	require.Empty(t, c.list("a"))
-	c.wait(1)
-	assert.Equal(t, []string{"s"}, c.list("a"))
-}
-
 func TestCrash_OnOneWorkerTheOthersRunSoonWhicheverIsPoison(t *testing.T) {
 	t.Parallel()
 	names := strings.Split("abcdefghijks", "")

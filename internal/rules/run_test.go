@@ -98,21 +98,6 @@ func TestRecordRun_ACrashEndsWhenTheWorkerWasLastSeen(t *testing.T) {
 	assert.Equal(t, seen, run.EndedAt)
 }
 
-func TestCurrentRun_TakesItsTimesFromARecordOfTheReleasedVersion(t *testing.T) {
-	t.Parallel()
-	c := serving2(t, nil)
-	stored := *c.record("s")
-	stored.Run = state.RunState{}
-	require.NoError(t, c.entry(func(d *state.Draft) error { d.PutPlacement(stored.Name(), &stored); return nil }))
-	c.wait(time.Minute)
-	c.pause("s", time.Time{})
-	c.wait(time.Second)
-	c.obey("a")
-	run := c.draft.Runs.Of(model.DefaultGroup, "s")[0]
-	assert.Equal(t, stored.Since, run.ReadyAt)
-	assert.Equal(t, model.RunPaused, run.End)
-}
-
 func TestFailureBatch_EmitsOneEventForEachWorker(t *testing.T) {
 	t.Parallel()
 	c := newCrew(t)

@@ -142,11 +142,6 @@ func (d *Draft) enqueueSharedWork(group string) {
 // queues were only in memory.
 func (d *Draft) EnqueueAll() {
 	d.enqueueAllPlacements()
-	for name, p := range d.Peers.All() {
-		if p.Crashes != nil { // update the crash streaks before the peer's alarm
-			d.EnqueuePeer(name, p.Serves)
-		}
-	}
 	for _, a := range d.Assignments.All() {
 		if a.Open() {
 			d.EnqueuePeer(Name(a.Group, a.Target), nil)

@@ -22,9 +22,6 @@ type Election struct {
 	// Restarted is true once the leader has sent an acquire with starting=true, a third of the TTL or more after it
 	// won. The rules accept only one such request in a term: see elections.MayStart.
 	Restarted bool `json:"restarted,omitempty"`
-	// Grouped is true in every new record. Without it, release 19255823 would send requests of other groups to this
-	// election after a rollback.
-	Grouped bool `json:"grouped,omitempty"`
 }
 
 // Key returns the election's group and name.
@@ -44,7 +41,7 @@ type Elections struct {
 }
 
 func newElections() Elections {
-	t := Elections{Table: newTable[Election]("election")}
+	t := Elections{Table: newTable[Election]("election", timesMove)}
 	t.byState = addIndex(&t.Table, func(e *Election, keys *table.Keys) {
 		keys.Add("", string(e.State))
 		keys.Add(e.Group, string(e.State))

@@ -92,7 +92,7 @@ type Events struct {
 }
 
 func newEvents() Events {
-	t := Events{Table: newTable[EntryEvents]("event")}
+	t := Events{Table: newTable[EntryEvents]("event", timesStay)}
 	// The event webhook.disabled contains the webhook's URL, which may be a secret.
 	encryptIf(&t.Table, func(r *EntryEvents) bool {
 		return slices.ContainsFunc(r.Events, func(e Event) bool { return e.Type == model.EventWebhookDisabled })

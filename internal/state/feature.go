@@ -8,16 +8,37 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state/table"
 )
 
-// Feature is a capability of coordsvc whose records an older release would reject or lose. `store check` uses it to
-// warn before a downgrade.
+// Feature is a capability of coordsvc whose records the baseline does not handle as this version does. `store check`
+// lists the features in use before a rollback.
 type Feature struct {
 	Name string `json:"name"`
-	// Since is the first release that has it.
-	Since Release `json:"since"`
-	// Effect says what an older release does. Remedy says how to stop using it, and is "" if that is not needed.
+	// Since is "after " and the commit of the last release without the feature.
+	Since string `json:"since"`
+	// Effect says what that release does, and what an operator can do about it.
 	Effect string `json:"effect"`
+	// Remedy says how to stop using the feature. It is set only if the feature blocks a rollback.
 	Remedy string `json:"remedy,omitempty"`
 }
+
+// Blocks reports whether a release without the feature must not run the store.
+func (f Feature) Blocks() bool { return f.Remedy != "" }
+
+// isReleased reports whether the baseline has a stored feature. Such a feature needs no record any more, because every
+// version that may open the store has it. Up to store format 4, Since was the first release with the feature.
+func (f Feature) isReleased() bool {
+	commit := strings.TrimPrefix(f.Since, "after ")
+	return commit != Baseline() && slices.Contains(Releases(), commit)
+}
+
+// harm is a reason for which a feature may block a rollback.
+type harm string
+
+// Nothing else justifies a block, because the operator may need the rollback urgently.
+const (
+	losesData   harm = "It would lose data"
+	leaksData   harm = "It would leak data"
+	doublesWork harm = "It would run work twice"
+)
 
 // FeaturesInUse lists the features that the store's records use. It includes their descriptions, so that an older
 // version can print those that it does not know.
@@ -31,7 +52,7 @@ type FeatureLog struct{ Table[*FeaturesInUse] }
 const featuresName = "in-use"
 
 func newFeatureLog() FeatureLog {
-	return FeatureLog{newTable[FeaturesInUse](extensionPrefix + "features")}
+	return FeatureLog{newTable[FeaturesInUse](extensionPrefix + "features", timesStay)}
 }
 
 // Stored returns the features that the most recent leader found in use.
@@ -54,7 +75,19 @@ type featureUsage struct {
 	records int
 }
 
+// addWarning registers a feature that can stay during a rollback.
+func addWarning[R any](t *Table[*R], name, effect string, uses func(*R) bool) {
+	addFeature(t, Feature{Name: name, Effect: effect}, uses)
+}
+
+// addBlocker registers a feature that must go before a rollback. Its remedy needs a case in
+// TestCompatEachRemedyLiftsItsBlock.
+func addBlocker[R any](t *Table[*R], name string, h harm, because, remedy string, uses func(*R) bool) {
+	addFeature(t, Feature{Name: name, Effect: string(h) + ", because " + because, Remedy: remedy}, uses)
+}
+
 func addFeature[R any](t *Table[*R], f Feature, uses func(*R) bool) {
+	f.Since = "after " + Baseline()
 	t.usages = append(t.usages, featureUsage{feature: &f, uses: func(r any) bool { return uses(table.As[*R](r)) }})
 }
 
@@ -115,16 +148,16 @@ func (s *State) FeatureUses() (all []FeatureUse) {
 func (s *State) NewerFeatures() []Feature {
 	known := s.FeatureUses()
 	return slices.DeleteFunc(slices.Clone(s.Features.Stored()), func(f Feature) bool {
-		return f.inBaseline() || slices.ContainsFunc(known, func(u FeatureUse) bool { return u.Name == f.Name })
+		return f.isReleased() || slices.ContainsFunc(known, func(u FeatureUse) bool { return u.Name == f.Name })
 	})
 }
 
 // CheckFeatures returns an error if the store uses a feature that this version lacks and cannot safely ignore.
 func (s *State) CheckFeatures() error {
 	for _, f := range s.NewerFeatures() {
-		if f.Remedy != "" {
-			return fmt.Errorf("it uses %s, which needs version %s or later. With that version: %s", f.Name, f.Since,
-				f.Remedy)
+		if f.Blocks() {
+			return fmt.Errorf("it uses %s, which this version lacks. %s Start the newer version again, and do this first: %s",
+				f.Name, f.Effect, f.Remedy)
 		}
 	}
 	return nil

@@ -14,7 +14,7 @@ const featuresKey = "secret/features/in-use"
 func withMembersAsFeature(t *testing.T, stored string) (*Draft, func(*Member) map[string][]byte) {
 	t.Helper()
 	d := &Draft{State: New()}
-	addFeature(&d.Members.Table, Feature{Name: "members", Since: Later}, func(*Member) bool { return true })
+	addWarning(&d.Members.Table, "members", "", func(*Member) bool { return true })
 	require.NoError(t, d.Load(map[string][]byte{featuresKey: []byte(`{"in_use": [` + stored + `]}`)}))
 	return d, func(m *Member) map[string][]byte {
 		d.Open(time.Now())
@@ -37,8 +37,26 @@ func TestRecordFeatures_StoresAFeatureFromItsFirstUseToItsLast(t *testing.T) {
 func TestRecordFeatures_KeepsThoseOfANewerVersionAndDropsReleasedOnes(t *testing.T) {
 	t.Parallel()
 	d, put := withMembersAsFeature(t, `{"name": "colours", "since": "abc1234"}, {"name": "pins", "since": "3a8643e"},
-		{"name": "a team's settings", "since": "after 219b78f"}`)
+		{"name": "a team's settings", "since": "after 219b78f"}, {"name": "jobs", "since": "after 19255823"}`)
 	put(&Member{Group: "g"})
-	want := []Feature{{Name: "members", Since: Later}, {Name: "colours", Since: "abc1234"}}
+	want := []Feature{{Name: "members", Since: "after " + Baseline()}, {Name: "colours", Since: "abc1234"}}
 	assert.Equal(t, want, d.Features.Stored())
+}
+
+func TestCheckFeatures_RefusesOnlyWhileABlockerIsInUse(t *testing.T) {
+	t.Parallel()
+	for _, h := range []harm{losesData, leaksData, doublesWork} {
+		d, put := withMembersAsFeature(t, "")
+		addBlocker(&d.Members.Table, "configs", h, "it ignores them.", "Remove the configs.",
+			func(m *Member) bool { return m.ConfigRevision > 0 })
+		withoutBoth := func(written map[string][]byte) error {
+			older := New()
+			require.NoError(t, older.Load(written))
+			require.NotEmpty(t, older.NewerFeatures())
+			return older.CheckFeatures()
+		}
+		require.ErrorContains(t, withoutBoth(put(&Member{Group: "g", ConfigRevision: 1})),
+			string(h)+", because it ignores them.")
+		require.NoError(t, withoutBoth(put(&Member{Group: "g"})), "a warning is left")
+	}
 }

@@ -1,6 +1,7 @@
 package state
 
 import (
+	"cmp"
 	"encoding/json"
 	"iter"
 	"slices"
@@ -17,36 +18,20 @@ type AlarmKey struct {
 	Group string          `json:"group"`
 }
 
-// storedAlarmKey is the stored form of an AlarmKey. Newer kinds of alarm go into the field Later, so that a
-// version which does not know them sends them as plain events after a rollback.
-type storedAlarmKey struct {
-	plainAlarmKey
-
-	Later *plainAlarmKey `json:"later,omitempty"`
-}
-
-type plainAlarmKey AlarmKey
-
-// MarshalJSON implements json.Marshaler.
-func (t AlarmKey) MarshalJSON() ([]byte, error) {
-	knownThen := []model.EventType{
-		"", model.EventSubscriptionUnserved, model.EventSubscriptionStalled, model.EventSubscriptionConflict,
-		model.EventRolloutFailing, model.EventSubscriptionOrphaned, model.EventSubscriptionOverdue,
-		model.EventSubscriptionStuck,
-	}
-	if !slices.Contains(knownThen, t.Alarm) {
-		return json.Marshal(storedAlarmKey{Later: new(plainAlarmKey(t))})
-	}
-	return json.Marshal(plainAlarmKey(t))
-}
-
-// UnmarshalJSON leaves the key zero if this version does not know its kind of alarm.
+// UnmarshalJSON leaves the key zero if this version does not know its kind of alarm, so that the alarm's events are
+// sent individually after a rollback.
 func (t *AlarmKey) UnmarshalJSON(text []byte) error {
-	var stored storedAlarmKey
+	type plain AlarmKey
+	var stored struct {
+		plain
+
+		// Later has the key in store formats 5 to 8, unless format 4 had that kind of alarm.
+		Later *plain `json:"later"`
+	}
 	err := json.Unmarshal(text, &stored)
-	*t = AlarmKey(stored.plainAlarmKey)
-	if stored.Later != nil && slices.Contains(model.EventTypes(), stored.Later.Alarm) {
-		*t = AlarmKey(*stored.Later)
+	*t = AlarmKey(*cmp.Or(stored.Later, &stored.plain))
+	if !slices.Contains(model.EventTypes(), t.Alarm) {
+		*t = AlarmKey{}
 	}
 	return err
 }

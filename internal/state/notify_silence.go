@@ -44,7 +44,7 @@ type Silences struct {
 }
 
 func newSilences() Silences {
-	t := Silences{Table: newTable[Silence]("silence")}
+	t := Silences{Table: newTable[Silence]("silence", timesStay)}
 	t.runningByEnd = addIndex(&t.Table, func(s *Silence, keys *table.Keys) {
 		if !s.Over {
 			keys.Add(timeKey(s.End()))
@@ -112,7 +112,7 @@ type WithheldEvents struct {
 }
 
 func newWithheld() WithheldEvents {
-	t := WithheldEvents{Table: newTable[WithheldEvent]("withheld")}
+	t := WithheldEvents{Table: newTable[WithheldEvent]("withheld", timesStay)}
 	t.byPeer = addIndex(&t.Table, func(w *WithheldEvent, keys *table.Keys) {
 		if len(w.PendingWebhooks) == 0 && !w.End {
 			keys.Add(w.Peer())

@@ -31,7 +31,7 @@ type UnsentEvents struct {
 }
 
 func newUnsentEvents() UnsentEvents {
-	t := UnsentEvents{Table: newTable[Unsent]("due")}
+	t := UnsentEvents{Table: newTable[Unsent]("due", timesStay)}
 	t.byWebhook = addIndex(&t.Table, func(r *Unsent, keys *table.Keys) {
 		for i, to := range r.To {
 			for _, webhook := range to {

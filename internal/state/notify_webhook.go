@@ -22,9 +22,9 @@ type Webhook struct {
 	Enabled        bool              `json:"enabled"`
 	DisabledReason string            `json:"disabled_reason,omitempty"`
 	DisabledBy     Disabler          `json:"disabled_by,omitempty"`
-	DisabledAt     time.Time         `json:"disabled_at,omitzero"`
-	CreatedAt      time.Time         `json:"created_at"`
-	UpdatedAt      time.Time         `json:"updated_at"`
+	DisabledAt     time.Time         `json:"disabled_at,omitzero" clock:"fixed"`
+	CreatedAt      time.Time         `json:"created_at" clock:"fixed"`
+	UpdatedAt      time.Time         `json:"updated_at" clock:"fixed"`
 	Secret         string            `json:"secret"`
 	// Name is unique for the webhook's owner, or "". Source is as in a workload.
 	Name   string `json:"name,omitempty"`
@@ -41,7 +41,7 @@ type Webhook struct {
 	Concurrency int           `json:"concurrency,omitempty"`
 	// Dropped counts the deliveries for which its queue had no room. DroppedAt is the time of the last.
 	Dropped   int       `json:"dropped,omitempty"`
-	DroppedAt time.Time `json:"dropped_at,omitzero"`
+	DroppedAt time.Time `json:"dropped_at,omitzero" clock:"fixed"`
 	// URLNumber counts the changes of URL.
 	URLNumber int `json:"url_number,omitempty"`
 	// PingedAt is when a webhook with the format ping was last called.
@@ -108,7 +108,7 @@ type Webhooks struct {
 }
 
 func newWebhooks() Webhooks {
-	t := Webhooks{Table: newTable[Webhook]("webhook")}
+	t := Webhooks{Table: newTable[Webhook]("webhook", timesMove)}
 	encryptIf(&t.Table, always)
 	t.deleted = addIndex(&t.Table, func(w *Webhook, keys *table.Keys) {
 		if w.Deleted {
@@ -229,7 +229,7 @@ type Deliveries struct {
 }
 
 func newDeliveries() Deliveries {
-	t := Deliveries{Table: newTable[Delivery]("delivery")}
+	t := Deliveries{Table: newTable[Delivery]("delivery", timesMove)}
 	encryptIf(&t.Table, always) // its errors, responses and event may quote the URL
 	t.bySchedule = addIndex(&t.Table, (*Delivery).scheduleKeys)
 	t.byOrderKey = addIndex(&t.Table, (*Delivery).orderIndexKeys)

@@ -54,7 +54,7 @@ type Peer struct {
 	StartedAt time.Time `json:"started_at,omitzero"`
 	// RunStarts records when the peer started each of its subscriptions. Read it with OpenRuns.
 	RunStarts RunStarts `json:"run_starts,omitzero"`
-	// Crashes is written only by version 523d3a9, which counts crashes for each peer.
+	// Crashes is in records of store format 5, and is nil once they are loaded.
 	Crashes *Crashes `json:"crashes,omitempty"`
 	// IDConflict is set if an old process keeps sending heartbeats after a new process has taken its instance id. The
 	// next restart clears it.
@@ -333,9 +333,7 @@ func (p *Peer) refusedSubscriptions() []string { return slices.Sorted(maps.Keys(
 
 // afterLoad saves memory in a decoded record. Reported and Serves share one slice if they are equal.
 func (p *Peer) afterLoad() {
-	if p.Episode != nil {
-		p.Episode.deriveExpired()
-	}
+	p.migrate()
 	if slices.Equal(p.Reported, p.Serves) {
 		p.Serves = slices.Clip(p.Reported)
 	}

@@ -28,12 +28,6 @@ type PeerAlarm struct {
 	Due time.Time `json:"due,omitzero"`
 }
 
-// Crashes counts how often a peer has restarted without a shutdown notification, since it last ran stably.
-type Crashes struct {
-	Count int       `json:"count"`
-	Since time.Time `json:"since"`
-}
-
 // Name returns the key of the record in its table.
 func (a *PeerAlarm) Name() string { return Name(a.Group, a.InstanceID, string(a.Kind)) }
 
@@ -61,7 +55,7 @@ type PeerAlarms struct {
 }
 
 func newPeerAlarms() PeerAlarms {
-	t := PeerAlarms{Table: newTable[PeerAlarm](extensionPrefix + "peer-alarm")}
+	t := PeerAlarms{Table: newTable[PeerAlarm](extensionPrefix + "peer-alarm", timesMove)}
 	t.byDue = addIndex(&t.Table, func(a *PeerAlarm, keys *table.Keys) {
 		if !a.Due.IsZero() {
 			keys.Add(timeKey(a.Due))

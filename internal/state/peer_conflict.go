@@ -29,7 +29,7 @@ type Conflicts struct {
 }
 
 func newConflicts() Conflicts {
-	t := Conflicts{Table: newTable[Conflict]("conflict")}
+	t := Conflicts{Table: newTable[Conflict]("conflict", timesMove)}
 	t.byDeadline = addIndex(&t.Table, func(c *Conflict, keys *table.Keys) {
 		if !c.Announced {
 			keys.Add(timeKey(c.AnnounceAt))

@@ -31,7 +31,7 @@ type Directives struct {
 }
 
 func newDirectives() Directives {
-	t := Directives{Table: newTable[Directive]("directive")}
+	t := Directives{Table: newTable[Directive]("directive", timesMove)}
 	t.byDeadline = addIndex(&t.Table, func(r *Directive, keys *table.Keys) { keys.Add(timeKey(r.ExpiresAt)) })
 	return t
 }

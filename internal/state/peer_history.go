@@ -30,7 +30,7 @@ type StaleGroups struct {
 }
 
 func newStaleGroups() StaleGroups {
-	t := StaleGroups{Table: newTable[StaleGroup]("stale-group")}
+	t := StaleGroups{Table: newTable[StaleGroup]("stale-group", timesMove)}
 	t.byEnd = addIndex(&t.Table, func(w *StaleGroup, keys *table.Keys) { keys.Add(timeKey(w.Until)) })
 	t.delayed = addIndex(&t.Table, func(w *StaleGroup, keys *table.Keys) {
 		if !w.DelayedUntil.IsZero() {
@@ -70,7 +70,7 @@ type PastEpisodes struct {
 }
 
 func newPastEpisodes() PastEpisodes {
-	t := PastEpisodes{Table: newTable[PastEpisode]("past")}
+	t := PastEpisodes{Table: newTable[PastEpisode]("past", timesStay)}
 	t.byPeer = addIndex(&t.Table, func(p *PastEpisode, keys *table.Keys) { keys.Add(p.ID, p.Group) })
 	t.byGroup = addIndex(&t.Table, func(p *PastEpisode, keys *table.Keys) { keys.Add(p.Group) })
 	afterWrite(&t.Table, func(s *State, name string, old, p *PastEpisode) {

@@ -2,7 +2,6 @@ package state
 
 import (
 	"iter"
-	"math"
 	"strings"
 	"time"
 
@@ -31,7 +30,7 @@ type Peers struct {
 }
 
 func newPeers() Peers {
-	t := Peers{Table: newTable[Peer]("peer")}
+	t := Peers{Table: newTable[Peer]("peer", timesMove)}
 	t.byServed = addIndex(&t.Table, (*Peer).servedKeys)
 	t.byOrphan = addIndex(&t.Table, (*Peer).orphanKeys)
 	t.byLeaving = addIndex(&t.Table, (*Peer).leavingKeys)
@@ -137,11 +136,6 @@ func (t *Peers) LastToLeave(group, subscription string, as model.Status) *Peer {
 // DrainExpired yields the draining peers whose deadline has come, the earliest first.
 func (t *Peers) DrainExpired(now time.Time) iter.Seq[*Peer] {
 	return due(&t.Table, t.byDeadline, now)
-}
-
-// DrainingBeyond yields the draining peers whose deadline is at or after the given time.
-func (t *Peers) DrainingBeyond(at time.Time) iter.Seq[*Peer] {
-	return recordsBetween(&t.Table, t.byDeadline, timeKey(at), SortableUint(math.MaxUint64))
 }
 
 // OldestRemovable returns the peer that left longest ago and may be deleted, or nil. Such a peer has stopped, and has

@@ -82,14 +82,7 @@ func (r *Run) LeavesGap() bool { return r.End != model.RunPaused && r.End != mod
 
 // CurrentRun returns the run of the placement's owner.
 func (x *Placement) CurrentRun() Run {
-	run := Run{Group: x.Group, Subscription: x.Subscription, Process: x.Owner, Token: x.Token, RunState: x.Run}
-	if run.GrantedAt.IsZero() { // version e4b7771 wrote the placement, and kept only the time of its phase
-		run.GrantedAt = x.Since
-		if x.Phase == model.PhaseServing {
-			run.ReadyAt = x.Since
-		}
-	}
-	return run
+	return Run{Group: x.Group, Subscription: x.Subscription, Process: x.Owner, Token: x.Token, RunState: x.Run}
 }
 
 // EntryRuns holds all runs that ended in one ledger entry. An entry can hold only a limited number of records. So the
@@ -132,7 +125,7 @@ type Runs struct {
 const RunsKept = 20
 
 func newRuns() Runs {
-	t := Runs{Table: newTable[EntryRuns](extensionPrefix + "runs")}
+	t := Runs{Table: newTable[EntryRuns](extensionPrefix + "runs", timesStay)}
 	t.bySubscription = addIndex(&t.Table, func(r *EntryRuns, keys *table.Keys) {
 		for i := range r.Runs {
 			run := &r.Runs[i]

@@ -1,7 +1,6 @@
 package state
 
 import (
-	"cmp"
 	"reflect"
 	"time"
 
@@ -20,11 +19,6 @@ type Workload struct {
 	UpdatedAt time.Time `json:"updated_at"`
 }
 
-// afterLoad gives a record of store format 7 or older the default of stable_for.
-func (w *Workload) afterLoad() {
-	w.StableFor = cmp.Or(w.StableFor, model.DefaultWorkload(w.Group).StableFor)
-}
-
 // Workloads is the table of declared workloads, keyed by group.
 type Workloads struct{ namesTable[Workload] }
 
@@ -36,7 +30,7 @@ type namesTable[R any] struct {
 }
 
 func newNamesTable[R any](family string, of func(*R) (group string, patterns []string)) namesTable[R] {
-	t := namesTable[R]{Table: newTable[R](extensionPrefix + family)}
+	t := namesTable[R]{Table: newTable[R](extensionPrefix + family, timesStay)}
 	t.bySubscription = addIndex(&t.Table, func(r *R, keys *table.Keys) {
 		group, patterns := of(r)
 		for _, name := range ranges.Expand(patterns) {
@@ -48,7 +42,10 @@ func newNamesTable[R any](family string, of func(*R) (group string, patterns []s
 
 func newWorkloads() Workloads {
 	declared := func(w *Workload) (string, []string) { return w.Group, w.Subscriptions }
-	return Workloads{newNamesTable("workload", declared)}
+	t := Workloads{newNamesTable("workload", declared)}
+	// A record is decoded over the defaults, because it lacks the settings that are newer than it is.
+	t.newRecord = func() any { return &Workload{Workload: model.DefaultWorkload("")} }
+	return t
 }
 
 // Of returns a group's declared workload, or the default settings if it has none.

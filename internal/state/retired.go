@@ -4,6 +4,8 @@ package state
 // nothing reads any more. A table keeps any other unknown field, because a newer version may need it.
 func RetiredFields(family string) []string {
 	switch family {
+	case "election":
+		return []string{"grouped"}
 	case extensionPrefix + "placement":
 		return []string{"first_failing", "bad_runs.convicts", "bad_runs.redeemed", "bad_runs.position"}
 	case extensionPrefix + "fleet":
@@ -16,19 +18,4 @@ func RetiredFields(family string) []string {
 		return []string{"rights_add_up"}
 	}
 	return nil
-}
-
-// afterLoad moves Losses to BadRuns, for a record of store format 2. If the subscription is resting, all those crashes
-// count as its streak. Later formats have the same crashes in both fields.
-func (x *Placement) afterLoad() {
-	if len(x.BadRuns) == 0 {
-		x.BadRuns = x.Losses
-		if x.Resting {
-			x.Streak = len(x.BadRuns)
-		}
-	}
-	x.Losses = nil
-	if x.Preparation != nil {
-		x.Preparation.deriveForCordon()
-	}
 }

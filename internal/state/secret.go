@@ -15,7 +15,7 @@ const IssuerKeys = "issuers"
 type Secrets struct{ Table[*Secret] }
 
 func newSecrets() Secrets {
-	t := Secrets{newTable[Secret]("secret")}
+	t := Secrets{newTable[Secret]("secret", timesStay)}
 	// The records of a newer version's families are loaded here too, without content. They must not be written back.
 	encryptIf(&t.Table, func(s *Secret) bool { return len(s.Secret) > 0 })
 	return t

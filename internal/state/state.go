@@ -110,7 +110,7 @@ func New() State {
 		BusAlarms: newBusAlarms(), Suspensions: newSuspensions(), Jobs: newJobs(), Staffings: newStaffings(),
 		Credentials: newCredentials(), keysInUse: map[string]bool{}, Features: newFeatureLog(), featuresChanged: true,
 		JournalCuts: newJournalCuts(), Crashes: newCrashStreaks(), WatchedTables: newWatchedTables(),
-		RolloutLogs: newTable[RolloutLog](extensionPrefix + "rollout-log"),
+		RolloutLogs: newTable[RolloutLog](extensionPrefix + "rollout-log", timesStay),
 		PlacementTables: PlacementTables{
 			Workloads: newWorkloads(), Offers: newOffers(), Placements: newPlacements(), Fleets: newFleets(),
 			Stalls: newStalls(), Runs: newRuns(), Members: newMembers(), Rollouts: newRollouts("rollout"),
@@ -160,6 +160,7 @@ func (s *State) Load(records map[string][]byte) (err error) {
 	for add := range decoded {
 		add(s)
 	}
+	s.migrateCrashCounts()
 	return err
 }
 

@@ -46,7 +46,7 @@ type Assignments struct {
 }
 
 func newAssignments() Assignments {
-	t := Assignments{Table: newTable[Assignment]("assignment")}
+	t := Assignments{Table: newTable[Assignment]("assignment", timesMove)}
 	t.byTarget = addIndex(&t.Table, func(a *Assignment, keys *table.Keys) {
 		if a.Open() {
 			keys.Add(a.Group, a.Target)

@@ -44,7 +44,7 @@ type Claims struct {
 }
 
 func newClaims() Claims {
-	t := Claims{Table: newTable[Claim]("claim")}
+	t := Claims{Table: newTable[Claim]("claim", timesMove)}
 	t.byHolder = addIndex(&t.Table, func(c *Claim, keys *table.Keys) {
 		if c.Active() {
 			keys.Add(c.Group, c.Holder)

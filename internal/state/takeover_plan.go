@@ -38,7 +38,7 @@ type Plans struct {
 }
 
 func newPlans() Plans {
-	t := Plans{Table: newTable[Plan]("plan")}
+	t := Plans{Table: newTable[Plan]("plan", timesMove)}
 	t.newestFirst = addIndex(&t.Table, func(p *Plan, keys *table.Keys) { keys.Add(SortKey(p.ID)) })
 	t.toAssign = addIndex(&t.Table, func(p *Plan, keys *table.Keys) {
 		if p.Assigned < len(p.AssignmentIDs) {

@@ -1,47 +1,43 @@
 # The deliberate differences from the baseline. A release empties this list.
 #
-#   step         how the break's item begins, under "Do before you upgrade" in the changelog's first section
+#   step         how the break's item begins, below "Do before you upgrade" in the changelog's first section
 #   differences  the lines that each test of `make compat` prints for the break
 
-- step: In scripts, replace `coordsvc peers`
+- step: Rename `--amqp-exchange`
   differences:
-    TestCompatScriptsReadTheSame/heartbeats: [coordsvc peers]
+    TestCompatCommandsAndFlags:
+      - config check --amqp-ca-file <file>
+      - config check --amqp-cert-file <file>
+      - config check --amqp-exchange <name>
+      - config check --amqp-key-file <file>
+      - config check --amqp-publish-heartbeats
+      - config check --amqp-url <url>
+      - serve --amqp-ca-file <file>
+      - serve --amqp-cert-file <file>
+      - serve --amqp-exchange <name>
+      - serve --amqp-key-file <file>
+      - serve --amqp-publish-heartbeats
+      - serve --amqp-url <url>
+    TestCompatKeysOfTheSettingsFile:
+      - "amqp_ca_file:"
+      - "amqp_cert_file:"
+      - "amqp_exchange:"
+      - "amqp_key_file:"
+      - "amqp_publish_heartbeats:"
+      - "amqp_url:"
+    TestCompatSettingsAndMetricTypes:
+      - "| `--amqp-ca-file` | `COORDSVC_AMQP_CA_FILE` | file |  | "
+      - "| `--amqp-cert-file` | `COORDSVC_AMQP_CERT_FILE` | file |  | "
+      - "| `--amqp-exchange` | `COORDSVC_AMQP_EXCHANGE` | name | `__eventsource_coordination` | "
+      - "| `--amqp-key-file` | `COORDSVC_AMQP_KEY_FILE` | file |  | "
+      - "| `--amqp-publish-heartbeats` | `COORDSVC_AMQP_PUBLISH_HEARTBEATS` | switch | `false` | "
+      - "| `--amqp-url` | `COORDSVC_AMQP_URL` | url |  | "
 
-- step: Give `store check --for` the commit
+- step: On Kubernetes, upgrade the chart
   differences:
-    TestCompatScriptsReadTheSame/webhooks,_silences_and_backups:
-      - coordsvc store check --for 219b78f
-      - coordsvc store check --for 219b78f -o json
-
-- step: If your Helm values lack `store`
-  differences:
-    TestCompatChartKeepsItsDefaults: [/serviceAccount/automount]
-    TestCompatChartUsesEveryReleasedValue: [.Values.serviceAccount.automount]
-
-- step: In Go, remove any use of `client.ErrNoCheckpoints`
-  differences:
-    TestCompatGoAPI: ["client.ErrNoCheckpoints: removed"]
-
-- step: As a workload's `if_updated_at`
-  differences:
-    TestCompatHTTPContract:
-      - "PUT /v1/workloads/{group}: the `if_updated_at` request property's maxLength was set to `64`"
-
-- step: "`workload wait` now exits with 6"
-  differences:
-    TestCompatCommandsAndFlags: [workload wait --fail-fast]
-
-- step: If a program validates a group's export
-  differences:
-    TestCompatHTTPContract:
-      - "GET /v1/workloads/{group}/export-with-former: the `workload/alert_after_seconds` response property's max was increased from `86400.00` to `3456000.00` for the response status `200`"
-      - "GET /v1/workloads/{group}/export: the `workload/alert_after_seconds` response property's max was increased from `86400.00` to `3456000.00` for the response status `200`"
-
-- step: If a script reads the table of `status`
-  differences:
-    TestCompatScriptsReadTheSame/heartbeats: [coordsvc groups shop, coordsvc status]
-    TestCompatScriptsReadTheSame/declarations:
-      - coordsvc workload show shop | awk '$1 == "s" {print $2, $3}'
-    TestCompatScriptsReadTheSame/placed_work:
-      - coordsvc workload show shop | awk '$1 == "s" {print $2, $3}'
-      - coordsvc workload show shop | grep -E '^s +served'
+    TestCompatChartRendersWhatTheReleaseRendered:
+      - consul/StatefulSet coordsvc/spec/template/spec/containers
+      - embedded/StatefulSet coordsvc/spec/template/spec/containers
+      - kubernetes/StatefulSet coordsvc/spec/template/spec/containers
+      - postgres/StatefulSet coordsvc/spec/template/spec/containers
+      - url/StatefulSet coordsvc/spec/template/spec/containers

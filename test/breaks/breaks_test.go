@@ -38,7 +38,7 @@ func TestReadList_EachBreakHasItsStepInTheChangelog(t *testing.T) {
 	require.NoError(t, err)
 	newest := strings.Split(string(changelog), "\n## ")[1]
 	_, steps, _ := strings.Cut(newest, "\n### Do before you upgrade\n")
-	steps, _, _ = strings.Cut(steps, "\n#")
+	steps, _, _ = strings.Cut(steps, "\n### ")
 	for _, e := range readList(t) {
 		assert.NotEmpty(t, e.Step)
 		assert.NotEmpty(t, e.Differences, e.Step)

@@ -10,6 +10,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/test/program"
 )
 
 func TestARestoreChangesNothingIfTheFileIsCutOrTheStoreIsInUse(t *testing.T) {
@@ -67,13 +69,14 @@ func TestStoreCheckReadsARunningOrAStoppedStore(t *testing.T) {
 	s := serve(t, dir, "--secret-key-file", key)
 	s.prints("workload", "add", "g", "t-{1..7}")
 	s.post(http.StatusCreated, "/v1/webhooks", object{"url": "http://127.0.0.1:1/", "format": "slack"})
-	const fits = "19255823 can run this store."
-	assert.Equal(t, fits, s.prints("store", "check", "--for", "1925582"))
+	last := program.Baseline().Commit()
+	fits := last + " can run this store."
+	assert.Equal(t, fits, s.prints("store", "check", "--for", last[:7]))
 	s.terminate()
-	got := operate(t, "", "store", "check", "--for", "19255823", "--data-dir", dir, "--secret-key-file", key)
+	got := operate(t, "", "store", "check", "--for", last, "--data-dir", dir, "--secret-key-file", key)
 	assert.Equal(t, fits+"\n", got.out, got.err)
 
-	got = operate(t, "", "store", "check", "--for", "219b78f")
+	got = operate(t, "", "store", "check", "--for", program.Baseline().Previous().Commit())
 	assert.Equal(t, 2, got.code)
-	assert.Contains(t, got.err, "can be rolled back only to 19255823")
+	assert.Contains(t, got.err, "can be rolled back only to "+last)
 }

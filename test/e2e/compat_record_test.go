@@ -19,13 +19,19 @@ import (
 
 var recordRelease = flag.Bool("record-release", false, "write the baseline's files in testdata/released")
 
+// groupSettings let a worker of "mail" time out, and leave "full" room for one checkpoint.
+const groupSettings = "groups: {mail: {heartbeat_timeout: 10s}, full: {max_checkpoints: 1}}"
+
 // fillAll writes the records of every store format.
 func fillAll(t *testing.T, store storeCopy, build string) {
 	t.Helper()
+	fillRewoundAlarm(t, store, build)
 	fillTeam(t, store, build)
 	settings := filepath.Join(t.TempDir(), "coordsvc.yaml")
-	require.NoError(t, os.WriteFile(settings, []byte(mailSettings), 0o600))
-	s := store.serve(t, build, "--stuck-after", "2s", "--config", settings)
+	require.NoError(t, os.WriteFile(settings, []byte(groupSettings), 0o600))
+	flags := []string{"--stuck-after", "2s", "--config", settings}
+	s := store.serve(t, build, flags...)
+	fillFailingRollout(s)
 	fillWatchedGroup(s)
 	fillLostGroup(s)
 	fillWorkload(s)
@@ -38,8 +44,14 @@ func fillAll(t *testing.T, store storeCopy, build string) {
 	fillReceivers(s)
 	fillWatchedRollouts(s)
 	fillCanary(s)
+	fillJobs(s)
+	fillReplacement(s)
+	fillPagedGroup(s)
+	fillWorkerAlarms(s)
+	fillUnsavedAlarm(s)
 	fillCrashLoop(s)
 	s.terminate()
+	fillServiceAlarms(t, store, build, flags)
 }
 
 // output returns what a build's command prints.
@@ -54,7 +66,7 @@ func output(t *testing.T, build string, args ...string) []byte {
 
 func recordStoredData(t *testing.T) {
 	t.Helper()
-	release, build := program.Baseline, program.BaselineCoordsvc(t)
+	release, build := program.Baseline(), program.BaselineCoordsvc(t)
 	recordSchema(t, release, build)
 	recordTokenFile(t, release, build)
 	for _, kind := range storeKinds {

@@ -64,21 +64,26 @@ func readScripts(t *testing.T, file string) (all []script) {
 type terminal struct {
 	t           *testing.T
 	dir, server string
+	// lastRelease is the release that the build can be rolled back to.
+	lastRelease program.Release
 }
 
-func newTerminal(t *testing.T, build string) terminal {
+func newTerminal(t *testing.T, build string, lastRelease program.Release) terminal {
 	t.Helper()
 	s, err := tryServeWith(t, build, nil, t.TempDir())
 	require.NoError(t, err)
 	dir := t.TempDir()
 	require.NoError(t, os.Symlink(build, filepath.Join(dir, "coordsvc")))
-	return terminal{t, dir, eager(s).url}
+	return terminal{t, dir, eager(s).url, lastRelease}
 }
 
 func (term terminal) bash(ctx context.Context, line string) *exec.Cmd {
 	cmd := exec.CommandContext(ctx, "bash", "-o", "pipefail", "-c", line)
 	cmd.Dir = term.dir
-	cmd.Env = []string{"PATH=" + term.dir + ":" + os.Getenv("PATH"), "COORDSVC_SERVER=" + term.server}
+	cmd.Env = []string{
+		"PATH=" + term.dir + ":" + os.Getenv("PATH"), "COORDSVC_SERVER=" + term.server,
+		"LAST_RELEASE=" + term.lastRelease.Commit(),
+	}
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
 	return cmd
@@ -175,10 +180,10 @@ func lost(recorded, current []string) []string {
 
 func recordScripts(t *testing.T) {
 	t.Helper()
-	build, file := program.BaselineCoordsvc(t), program.Baseline.Recorded(t, "scripts.txt")
+	build, file := program.BaselineCoordsvc(t), program.Baseline().Recorded(t, "scripts.txt")
 	var text []string
 	for _, s := range readScripts(t, "testdata/scripts.txt") {
-		term := newTerminal(t, build)
+		term := newTerminal(t, build, program.Baseline().Previous())
 		text = append(text, "# "+s.title)
 		for _, l := range s.lines {
 			results := term.run(l)
@@ -197,10 +202,10 @@ func TestCompatScriptsReadTheSame(t *testing.T) {
 	if *recordRelease {
 		recordScripts(t)
 	}
-	for _, s := range readScripts(t, program.Baseline.Recorded(t, "scripts.txt")) {
+	for _, s := range readScripts(t, program.Baseline().Recorded(t, "scripts.txt")) {
 		t.Run(s.title, func(t *testing.T) {
 			t.Parallel()
-			term := newTerminal(t, binary)
+			term := newTerminal(t, binary, program.Baseline())
 			var found []string
 			for _, l := range s.lines {
 				got := term.run(l)

@@ -11,6 +11,7 @@ import (
 	"os/exec"
 	"path"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -34,6 +35,8 @@ type storeCopy struct {
 	flags []string
 	// save writes the store into a file, and load reads it from one.
 	save, load func(file string)
+	// crowd leaves the store little room. It is nil if the engine cannot change its limit while it runs.
+	crowd func()
 }
 
 func embeddedCopy(t *testing.T, _ program.Release) storeCopy {
@@ -228,6 +231,11 @@ func redisCopy(t *testing.T, _ program.Release) storeCopy {
 			for field, value := range readJSON[map[string][]byte](t, file) {
 				require.NoError(t, client.HSet(t.Context(), key, field, value).Err())
 			}
+		},
+		crowd: func() {
+			used, err := strconv.Atoi(client.InfoMap(t.Context(), "memory").Item("Memory", "used_memory"))
+			require.NoError(t, err)
+			require.NoError(t, client.ConfigSet(t.Context(), "maxmemory", strconv.Itoa(used*115/100)).Err())
 		},
 	}
 }

@@ -37,13 +37,8 @@ func fillStore(s *service) {
 
 // placedBeat sends a heartbeat for the one worker of the group "shop". It reports what the previous answer listed.
 func placedBeat(s *service, previous object) (answer object) {
-	names := []any{}
-	for _, share := range asList(previous["serve"]) {
-		names = append(names, share.(object)["subscription"])
-	}
-	return s.beat("placed", object{
-		"group": "shop", "incarnation": "1", "can_serve": []string{"p{0..2}"}, "labels": object{"version": "1"},
-		"follows": previous["revision"], "subscriptions": names,
+	return follow(s, "placed", previous, object{
+		"group": "shop", "can_serve": []string{"p{0..2}"}, "labels": object{"version": "1"},
 		"work": object{"p0": object{"position": 7, "behind_seconds": 9}},
 	})
 }
@@ -183,9 +178,15 @@ func contents(s *service, writer program.Release) map[string][]object {
 	if writer.AtLeast(program.Format7) {
 		all["teams"] = teamContents(s)
 	}
+	if writer.AtLeast(program.Format8) {
+		all["alarmed work"] = alarmedWork(s)
+	}
 	for list, fields := range lists {
 		for _, item := range items(s.t, s.get("/v1/"+list)) {
-			all[list] = append(all[list], only(s, item, fields))
+			// The failing rollout leaves a subscription dropped, which becomes an orphan an hour later.
+			if list != "orphans" || item["group"] != "broken" {
+				all[list] = append(all[list], only(s, item, fields))
+			}
 		}
 		require.NotEmpty(s.t, all[list], list)
 	}

@@ -5,8 +5,11 @@ package e2e
 import (
 	"fmt"
 	"net/http"
+	"slices"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/test/program"
 )
 
 // This file writes and checks the records of store format 5, and a watched group with its webhooks.
@@ -19,9 +22,6 @@ func mailer(s *service, id string, subscriptions ...string) {
 		"group": "mail", "incarnation": "1", "subscriptions": subscriptions, "labels": object{"version": "1"},
 	})
 }
-
-// mailSettings let a worker of that group time out.
-const mailSettings = "groups: {mail: {heartbeat_timeout: 10s}}"
 
 // fillWatchedGroup leaves three kinds of orphan in "mail", their alarms, and deliveries that have failed so far.
 func fillWatchedGroup(s *service) {
@@ -61,7 +61,7 @@ func pendingDeliveries(s *service, hook object) []object {
 }
 
 // continueWatchedGroup checks that the recorded deliveries arrive, and that a new worker resolves a recorded orphan.
-func continueWatchedGroup(s *service) {
+func continueWatchedGroup(s *service, writer program.Release) {
 	causes := func() object {
 		all := object{}
 		for _, orphan := range items(s.t, s.get("/v1/orphans?group=mail&state=open")) {
@@ -69,7 +69,11 @@ func continueWatchedGroup(s *service) {
 		}
 		return all
 	}
-	require.Equal(s.t, object{"outbox": "stale", "digests": "terminated", "bounces": "dropped"}, causes())
+	want := object{"outbox": "stale", "digests": "terminated", "bounces": "dropped"}
+	if writer.AtLeast(program.Format8) {
+		want["receipts"] = "stale" // its worker has timed out during fillServiceAlarms
+	}
+	require.Equal(s.t, want, causes())
 
 	receiver := newReceiver(s.t)
 	var recorded []string
@@ -84,13 +88,13 @@ func continueWatchedGroup(s *service) {
 			s.post(202, fmt.Sprint("/v1/deliveries/", one["id"], "/retry"), nil)
 		}
 	}
-	require.Len(s.t, recorded, 3)
+	require.Len(s.t, recorded, len(want))
 	eventually(s.t, "each recorded delivery arrives under its id", func() bool {
 		arrived := map[string]bool{}
 		for _, one := range receiver.deliveries("orphan.detected") {
 			arrived[one.id] = true
 		}
-		return arrived[recorded[0]] && arrived[recorded[1]] && arrived[recorded[2]]
+		return !slices.ContainsFunc(recorded, func(id string) bool { return !arrived[id] })
 	})
 
 	mailer(s, "successor", "outbox")

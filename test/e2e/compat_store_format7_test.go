@@ -3,6 +3,7 @@
 package e2e
 
 import (
+	"fmt"
 	"net/http"
 	"net/http/httptest"
 
@@ -25,14 +26,15 @@ func fillLostGroup(s *service) {
 		w.WriteHeader(http.StatusGone)
 	}))
 	defer chat.Close()
-	s.post(201, "/v1/webhooks", object{"url": chat.URL, "groups": []string{"lost"}, "format": "slack"})
+	hook := s.post(201, "/v1/webhooks", object{"url": chat.URL, "groups": []string{"lost"}, "format": "slack"})
 	s.call(200, http.MethodPut, "/v1/workloads/lost", object{
 		"subscriptions": []string{}, "dismiss_after_seconds": 1, "alert_after_seconds": 1,
 		"heartbeat_timeout_seconds": 5,
 	})
 	s.beat("last", object{"group": "lost", "incarnation": "1", "subscriptions": []string{"cleanup"}})
 	eventually(s.t, "the orphan is dismissed, and the chat's webhook is broken", func() bool {
-		return len(s.events("webhook.broken")) > 0 && s.get("/v1/orphans?group=lost&state=open")["total"] == 0.0
+		return s.get(fmt.Sprint("/v1/webhooks/", hook["id"]))["enabled"] == false &&
+			s.get("/v1/orphans?group=lost&state=open")["total"] == 0.0
 	})
 }
 

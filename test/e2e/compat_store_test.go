@@ -122,13 +122,16 @@ func continueAll(s *service, writer program.Release) {
 		continueSteps(s)
 	}
 	if writer.AtLeast(program.Format5) {
-		continueWatchedGroup(s)
+		continueWatchedGroup(s, writer)
 	}
 	if writer.AtLeast(program.Format6) {
 		continueWatchedHistory(s)
 	}
 	if writer.AtLeast(program.Format7) {
 		continueTeams(s)
+	}
+	if writer.AtLeast(program.Format8) {
+		continueAlarmedWork(s)
 	}
 }
 

@@ -5,8 +5,10 @@ package e2e
 import (
 	"context"
 	"fmt"
+	"maps"
 	"net/http"
 	"regexp"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -16,6 +18,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/coordsvc/coordsvc/internal/state"
 	"github.com/coordsvc/coordsvc/test/breaks"
 	"github.com/coordsvc/coordsvc/test/engine"
 	"github.com/coordsvc/coordsvc/test/program"
@@ -56,6 +59,7 @@ func checkRollingUpgrade(t *testing.T, store string, flags ...string) {
 	addresses := []*service{c.start(0), c.start(1), c.start(2)} // they stay the same
 	c.replicas = append(c.replicas, addresses...)
 	c.leader()
+	checkSetup := runManualsSetup(t, addresses)
 	fleet := &fleet{t: t, cluster: c, leaving: map[int]bool{}}
 	defer fleet.run(workers)()
 
@@ -112,25 +116,88 @@ func checkRollingUpgrade(t *testing.T, store string, flags ...string) {
 		claim := s.get(fmt.Sprint("/v1/claims/", id))
 		assert.Equal(t, []any{token, "active"}, []any{claim["fencing_token"], claim["state"]})
 	}
-	assert.EqualValues(t, workers-left+writers, s.get("/v1/peers?status=healthy&limit=1")["total"])
+	assert.EqualValues(t, workers-left+writers, s.get("/v1/peers?group=default&status=healthy&limit=1")["total"])
 	assert.Empty(t, s.events("peer.stale", "group.mass_staleness"))
 	assert.Len(t, s.events("orphan.detected"), left)
+	checkSetup(s)
+}
+
+// runManualsSetup applies a workload and a named pager, leaves an alarm open, and starts a run of a job. The function
+// that it returns ends both, and checks that the pager has heard of nothing else.
+func runManualsSetup(t *testing.T, replicas []*service) (check func(leader *service)) {
+	t.Helper()
+	p, servers := newPager(t), replicas[0].url+","+replicas[1].url+","+replicas[2].url
+	setup := strings.Replace(pagedSetup(p.URL), "[paged]}", "[paged, jobs]}", 1)
+	applySetup(replicas[0], setup+"\n---\n{group: jobs, subscriptions: [], alert_after: 1s}")
+	replicas[0].prints("workload", "set", "paged", "heartbeat_timeout=1h")
+	staff(replicas[0], "staff-1")
+	repeatUntilAlarm(replicas[0], "paged", "subscription.understaffed", func() {})
+	job := wrap(t, servers, "cron", `echo ready; until [ -e "$dir/finish" ]; do sleep 0.2; done`,
+		"--group", "jobs", "--subscriptions", "backup", "--next-run-within", "25h")
+	job.awaitLine("ready")
+	return func(leader *service) {
+		job.letFinish()
+		code, _ := job.awaitExit()
+		assert.Zero(t, code)
+		assert.Contains(t, leader.prints("workload", "show", "jobs"), "idle")
+		assert.Empty(t, leader.get("/v1/events?group=jobs&type=subscription.orphaned")["items"])
+		require.Equal(t, []string{"subscription.understaffed"}, openAlarms(leader, "paged"))
+		staff(leader, "staff-2")
+		eventually(t, "each alert is resolved under its key", func() bool {
+			return len(breaks.Lost(p.got("trigger"), p.got("resolve"))) == 0
+		})
+		assert.Len(t, leader.events("subscription.understaffed"), 1)
+		assert.NotContains(t, applySetup(leader, setup), "webhook", "the pager has kept its name")
+	}
+}
+
+func checkRollback(s *service) operated {
+	return operate(s.t, s.url, "store", "check", "--for", program.Baseline().Commit())
 }
 
 func requireRollbackAllowed(s *service) {
-	require.Equal(s.t, string(program.Baseline)+" can run this store.",
-		s.prints("store", "check", "--for", string(program.Baseline)))
+	got := checkRollback(s)
+	require.Zero(s.t, got.code, got.out)
+}
+
+// blocker starts to use a feature that blocks a rollback, and follows its remedy.
+type blocker struct{ use, remedy func(*service) }
+
+// blockers has a case for each feature that state.registerFeatures adds with addBlocker, by its name.
+func blockers() map[string]blocker { return map[string]blocker{} }
+
+func TestCompatEachRemedyLiftsItsBlock(t *testing.T) {
+	t.Parallel()
+	var blocking []string
+	for _, f := range new(state.New()).FeatureUses() {
+		if f.Blocks() {
+			blocking = append(blocking, f.Name)
+		}
+	}
+	require.ElementsMatch(t, blocking, slices.Collect(maps.Keys(blockers())))
+	for name, b := range blockers() {
+		store := embeddedKind.empty(t, program.Baseline())
+		s := store.serve(t, binary)
+		b.use(s)
+		got := checkRollback(s)
+		require.Equal(t, 1, got.code, name)
+		require.Contains(t, got.out, name)
+		b.remedy(s)
+		requireRollbackAllowed(s)
+		s.terminate()
+		assert.Positive(t, epochOf(store.serve(t, program.BaselineCoordsvc(t))), "the release leads")
+	}
 }
 
 // The store has a record of each kind, and this build has changed them since.
 func TestCompatRollbackKeepsTheStoredData(t *testing.T) {
 	t.Parallel()
-	store := embeddedKind.recorded(t, program.Baseline)
+	store := embeddedKind.recorded(t, program.Baseline())
 	s := store.serve(t, binary)
-	continueAll(s, program.Baseline)
+	continueAll(s, program.Baseline())
 	requireRollbackAllowed(s)
-	s = reopen(s, store, program.BaselineCoordsvc(t), program.Baseline)
-	reopen(s, store, binary, program.Baseline)
+	s = reopen(s, store, program.BaselineCoordsvc(t), program.Baseline())
+	reopen(s, store, binary, program.Baseline())
 }
 
 // The same requests lead to the same series: names, labels and buckets.

@@ -2,49 +2,51 @@ package program
 
 import (
 	"path/filepath"
-	"slices"
 	"testing"
+
+	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// Release is the commit of a released version. testdata/released has the data that it stored.
-type Release string
+// Release is a released version, by the number of its store format. testdata/released has the data that it stored.
+type Release int
 
-// Each release is named after its store format.
+// The formats that tests tell apart.
 const (
-	Format1 Release = "4dae72d"
+	Format1 Release = iota + 1
 	// Format2 added workloads, and PostgreSQL.
-	Format2 Release = "e4b7771"
+	Format2
 	// Format3 added runs, members, the audit, encrypted secrets, backups, and Kubernetes.
-	Format3 Release = "3a8643e"
+	Format3
 	// Format4 added checkpoints, rollouts, teams' webhooks, identities, and etcd, ZooKeeper and Redis.
-	Format4 Release = "c0572bf"
+	Format4
 	// Format5 added step records, former values and exports.
-	Format5 Release = "523d3a9"
+	Format5
 	// Format6 added watched runs and rollouts, crash loops, earlier values, templates and pings.
-	Format6 Release = "219b78f"
+	Format6
 	// Format7 added a team's own settings, lost groups, broken webhooks and rollouts on hold.
-	Format7 Release = "19255823"
+	Format7
+	// Format8 added jobs, replacements, named webhooks, sources and min_workers.
+	Format8
 )
 
-// Baseline is the newest release. Programs that were written for it must keep working, and users may roll back to it.
-// testdata/released has the source of no other release.
-const Baseline = Format7
+// Baseline returns the newest release. Programs that were written for it must keep working, and users may roll back to
+// it. testdata/released has the source of no other release.
+func Baseline() Release { return Release(len(state.Releases())) }
 
-// Releases returns all releases, the oldest first.
-func Releases() []Release {
-	return []Release{Format1, Format2, Format3, Format4, Format5, Format6, Format7}
-}
+// Commit returns the release's heading in the changelog.
+func (r Release) Commit() string { return state.Releases()[r-Format1] }
+
+// Previous returns the release before r.
+func (r Release) Previous() Release { return r - 1 }
 
 // AtLeast reports whether r is the other release, or a later one.
-func (r Release) AtLeast(other Release) bool {
-	return slices.Index(Releases(), r) >= slices.Index(Releases(), other)
-}
+func (r Release) AtLeast(other Release) bool { return r >= other }
 
 // EachSince runs a parallel subtest for a release, and for each later one.
 func EachSince(t *testing.T, first Release, test func(*testing.T, Release)) {
 	t.Helper()
-	for _, r := range Releases()[slices.Index(Releases(), first):] {
-		t.Run(string(r), func(t *testing.T) {
+	for r := first; r <= Baseline(); r++ {
+		t.Run(r.Commit(), func(t *testing.T) {
 			t.Parallel()
 			test(t, r)
 		})
@@ -54,7 +56,7 @@ func EachSince(t *testing.T, first Release, test func(*testing.T, Release)) {
 // Recorded returns the absolute path of a file that the release wrote.
 func (r Release) Recorded(tb testing.TB, name string) string {
 	tb.Helper()
-	return Path(tb, filepath.Join("testdata", "released", string(r), name))
+	return Path(tb, filepath.Join("testdata", "released", r.Commit(), name))
 }
 
 // BaselineCoordsvc returns the path of the baseline's program.

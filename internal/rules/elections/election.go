@@ -31,7 +31,7 @@ func (r Rules) Acquire(
 	}
 	e = &state.Election{
 		Group: k.Group, Name: k.Name, Identity: identity, Epoch: d.Number, State: model.ElectionActive, TTL: ttl,
-		AcquiredAt: d.Now.UTC(), Grouped: true,
+		AcquiredAt: d.Now.UTC(),
 	}
 	if old != nil {
 		e.Epoch = max(e.Epoch, old.Epoch+1)

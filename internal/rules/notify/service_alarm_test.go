@@ -1,14 +1,11 @@
 package notify
 
 import (
-	"encoding/json"
-	"errors"
 	"fmt"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/assert"
-	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/state"
@@ -59,17 +56,3 @@ func TestNoteBusTrouble_RaisesAfter30SecondsThatBriefReturnsDoNotRestart(t *test
 	}
 }
 
-func TestAlarms_AStoredTopicShowsVersionC0572bfOnlyThoseThatItKnows(t *testing.T) {
-	t.Parallel()
-	for _, a := range Alarms() {
-		alarmKey := state.AlarmKey{Alarm: a.Raised, Group: "g"}
-		text, err := json.Marshal(alarmKey)
-		require.NoError(t, err)
-		var now state.AlarmKey
-		var then struct{ Alarm, Group string }
-		require.NoError(t, errors.Join(json.Unmarshal(text, &now), json.Unmarshal(text, &then)))
-		assert.Equal(t, alarmKey, now)
-		isOld := !a.IsAboutService() && a.Noun != "checkpoint" && a.Raised != model.EventSubscriptionUnderstaffed
-		assert.Equal(t, isOld, then.Alarm+then.Group != "", a.Raised)
-	}
-}

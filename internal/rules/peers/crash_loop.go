@@ -79,7 +79,7 @@ func queueCrash(d *state.Draft, p *state.Peer, end *state.ProcessEnd, subs []str
 
 // UpdateCrashes updates the streaks of some subscriptions after a change of a peer. p is nil if it was removed.
 func (r Rules) UpdateCrashes(d *state.Draft, m state.DirtyPeer, p *state.Peer) {
-	if d.Crashes.Len() == 0 && m.End == nil && (p == nil || p.Crashes == nil) {
+	if d.Crashes.Len() == 0 && m.End == nil {
 		return
 	}
 	group := state.GroupOf(m.Name)
@@ -87,8 +87,6 @@ func (r Rules) UpdateCrashes(d *state.Draft, m state.DirtyPeer, p *state.Peer) {
 		streak := state.CrashStreak{Group: group, Subscription: sub}
 		if old := d.Crashes.Of(group, sub); old != nil {
 			streak = *old
-		} else if p != nil && p.Crashes != nil && !p.Gone() {
-			migrateCrashCount(&streak, p)
 		}
 		if m.End != nil {
 			r.countEnd(d, &streak, m.End)
@@ -99,15 +97,6 @@ func (r Rules) UpdateCrashes(d *state.Draft, m state.DirtyPeer, p *state.Peer) {
 			streak.Due = time.Time{}
 		}
 		r.storeStreak(d, &streak)
-	}
-}
-
-// migrateCrashCount continues the crash count of release 523d3a9, which kept it in the peer's record.
-func migrateCrashCount(streak *state.CrashStreak, p *state.Peer) {
-	streak.Count = p.Crashes.Count
-	streak.Since = p.Crashes.Since
-	streak.Last = state.Crash{
-		Process: model.Process{ID: p.ID}, Version: p.Version(), BeganAt: p.Crashes.Since, EndedAt: p.StartedAt,
 	}
 }
 

@@ -11,18 +11,6 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// ShortenEndlessDrains repairs records from an old release, which accepted any deadline. It shortens only drains that
-// end more than a year from now.
-func (r Rules) ShortenEndlessDrains(d *state.Draft) {
-	beyondAnySetting := d.Now.Add(model.MaxDrainSetting + 24*time.Hour)
-	for old := range state.WhileRoom(d, d.Peers.DrainingBeyond(beyondAnySetting)) {
-		p := *old
-		p.Drain = new(*old.Drain)
-		p.Drain.Deadline = r.latestDeadline(d)
-		reviseEpisode(d, &p, nil)
-	}
-}
-
 // CancelDrain ends a drain that has not reached its deadline, and makes the peer healthy again.
 func (r Rules) CancelDrain(d *state.Draft, name string) error {
 	old := r.CurrentPeer(d, name)

@@ -69,7 +69,6 @@ func (r Rules) ApplyHeartbeat(d *state.Draft, hb *model.Heartbeat, alive bool, s
 	if restarted {
 		endStuck(d, &p, nil)
 		supersede(&p, hb.Incarnation, hb.Timestamp)
-		p.Crashes = nil
 		p.Outages = nil
 		// The old process's crash counts now that it has a successor.
 		queueCrash(d, old, r.endOfStale(d, old), slices.Concat(old.Serves, old.Dropped()))

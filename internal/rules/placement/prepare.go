@@ -53,9 +53,6 @@ func (o *placementUpdate) checkPreparer() {
 		o.PrepareAfter = time.Time{}
 	}
 	if o.Preparation == nil {
-		if o.Phase == model.PhaseServing { // an older release has dropped the preparation, but has left Next set
-			o.Next = ""
-		}
 		return
 	}
 	p := o.peer(o.Preparer())

@@ -30,9 +30,6 @@ func (o *placementUpdate) addDetail(more string) {
 func (o *placementUpdate) recordRun(endedAt time.Time) state.Run {
 	run := o.CurrentRun()
 	run.EndedAt = model.Later(endedAt.UTC(), model.Later(run.GrantedAt, run.ReadyAt))
-	if run.End == "" { // release e4b7771 told the owner to stop, and recorded no cause
-		run.End = model.RunMoved
-	}
 	switch p := o.peer(run.ID); {
 	case p == nil || p.Process() != run.Process:
 	case run.End == model.RunCrashed && p.TimedOut():

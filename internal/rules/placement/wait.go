@@ -47,9 +47,6 @@ func (o *placementUpdate) endWaits(events *eventBatch) {
 		o.endPause()
 		events.add(o.key(), model.EventSubscriptionResumed, "expired")
 	}
-	if o.Resting && o.NotBefore.IsZero() { // an older release made the sixth quarantine last until an operator ended it
-		o.NotBefore = o.Since.Add(o.QuarantineLength())
-	}
 	then := "It is retried."
 	switch {
 	case o.Resting:

@@ -30,18 +30,19 @@ type unknownElement struct {
 	rest  *Unknown
 }
 
-// Unmarshal decodes a record into the pointer r, and returns its unknown fields or nil.
-func Unmarshal(value []byte, r any) (*Unknown, error) {
+// Unmarshal decodes a value over a new record. It also returns the value's unknown fields, or nil.
+func Unmarshal(value []byte, newRecord func() any) (r any, _ *Unknown, _ error) {
+	r = newRecord()
 	err := jsonv2.Unmarshal(value, r, jsonv1.DefaultOptionsV1(), jsonv2.RejectUnknownMembers(true),
 		jsonv1.ReportErrorsWithLegacySemantics(false))
 	if !errors.Is(err, jsonv2.ErrUnknownName) {
-		return nil, err
+		return r, nil, err
 	}
-	reflect.ValueOf(r).Elem().SetZero()
+	r = newRecord()
 	if err := jsonv1.Unmarshal(value, r); err != nil {
-		return nil, err
+		return r, nil, err
 	}
-	return unknownIn(parse(value), parse(marshal(r))), nil
+	return r, unknownIn(parse(value), parse(marshal(r))), nil
 }
 
 // parse decodes JSON that is known to be valid, and keeps its numbers exact.

@@ -37,7 +37,7 @@ func TestOnAClusterRenderedManifestsSettle(t *testing.T) {
 func TestOnAClusterFluxUpgradesTheReleasedChart(t *testing.T) {
 	t.Parallel()
 	c, commands := startCluster(t, "kubernetes"), guide(t, "kubernetes")
-	c.run("mkdir released", "tar -xzf "+root(t, "testdata/released/19255823/source.tar.gz")+" -C released deploy/helm",
+	c.run("mkdir released", "tar -xzf "+root(t, "testdata/released")+"/*/source.tar.gz"+" -C released deploy/helm",
 		strings.Replace(commands[install], "deploy/", "released/deploy/", 1))
 	token := c.token()
 	c.run("helm package deploy/helm/coordsvc --version 0.1.0+0123456789ab",

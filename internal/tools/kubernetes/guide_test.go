@@ -159,25 +159,20 @@ func dataOutlastsAnUpgradeAndAMove(c *cluster, commands map[string]string) {
 	})
 }
 
-// Without a store, the released chart names every cluster "kubernetes".
+// Earlier charts named every cluster "kubernetes", and their users have kept that name.
 func twoInstallationsDoNotMerge(c *cluster, commands map[string]string) {
-	archive := root(c.t, "testdata/released/19255823/source.tar.gz")
-	c.run("mkdir released", "tar -xzf "+archive+" -C released deploy/helm")
-	const values = " --set image.tag=v1,postgres.existingSecret=coordsvc-postgres,auth.existingSecret=,auth.insecureNoAuth=true"
+	const values = " --set image.tag=v1,postgres.existingSecret=coordsvc-postgres,auth.existingSecret=,auth.insecureNoAuth=true" +
+		",store=postgres,clusterName=kubernetes"
 	in := func(namespace string) string {
 		return strings.NewReplacer("namespace coordsvc", "namespace "+namespace, "-n coordsvc", "-n "+namespace).
 			Replace(commands[postgres] + "kubectl -n coordsvc create secret generic coordsvc-engines --from-literal=amqp-url=")
 	}
-	c.run(in("first"), "helm install coordsvc released/deploy/helm/coordsvc -n first --wait"+values)
+	c.run(in("first"), "helm install coordsvc deploy/helm/coordsvc -n first --wait"+values)
 	const reuse = "helm upgrade coordsvc deploy/helm/coordsvc -n first --reuse-values"
-	c.refuses(reuse, "store: set it to")
-	c.refuses(reuse+" --set store=postgres", "set clusterName=kubernetes")
-	c.refuses(reuse+" --set store=postgres,fullnameOverride=other", "set clusterName=kubernetes")
-	c.run(reuse+" --set store=postgres,clusterName=kubernetes,podSecurityContext.fsGroup=1,securityContext.runAsUser=1",
-		"kubectl -n first rollout status statefulset/coordsvc")
+	c.refuses(reuse+" --set clusterName=", "set clusterName=kubernetes")
+	c.refuses(reuse+" --set clusterName=,fullnameOverride=other", "set clusterName=kubernetes")
 
-	c.run(in("second"), "helm install coordsvc deploy/helm/coordsvc -n second"+values+
-		",store=postgres,clusterName=kubernetes")
+	c.run(in("second"), "helm install coordsvc deploy/helm/coordsvc -n second"+values)
 	ready := func(namespace string) string {
 		return c.run("kubectl -n " + namespace + " get statefulset coordsvc -o jsonpath='{.status.readyReplicas}'")
 	}

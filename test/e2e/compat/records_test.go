@@ -5,6 +5,7 @@ package compat
 import (
 	"encoding/json"
 	"iter"
+	"maps"
 	"net/url"
 	"os"
 	"path/filepath"
@@ -110,6 +111,11 @@ func checkRecords(t *testing.T, release program.Release) {
 	encode(t, current, "secret/rollout-log", s.RolloutLogs.All())
 	encode(t, current, "secret/suspension", s.Suspensions.All())
 	encode(t, current, "secret/store-alarm", s.StoreAlarms.All())
+	encode(t, current, "secret/bus-outage", s.BusOutages.All())
+	encode(t, current, "secret/bus-trouble", s.BusAlarms.All())
+	encode(t, current, "secret/checkpoint-alarm", s.CheckpointAlarms.All())
+	encode(t, current, "secret/job", s.Jobs.All())
+	encode(t, current, "secret/staffing", s.Staffings.All())
 	require.Greater(t, len(released), 20)
 	assert.Empty(t, missing("", released, current))
 }
@@ -117,9 +123,10 @@ func checkRecords(t *testing.T, release program.Release) {
 // withoutRetired removes the fields that a loaded record does not have any more.
 func withoutRetired(key string, record any) any {
 	parts := strings.Split(key, "/")
-	for _, path := range state.RetiredFields(parts[0] + "/" + parts[1]) {
+	for _, path := range slices.Concat(state.RetiredFields(parts[0]), state.RetiredFields(parts[0]+"/"+parts[1])) {
 		remove(record, strings.Split(path, "."))
 	}
+	unwrapAlarmKeys(record)
 	if fields, is := record.(map[string]any); is && fields["losses"] != nil { // they move to bad_runs
 		if fields["bad_runs"] == nil {
 			fields["bad_runs"] = fields["losses"]
@@ -127,6 +134,18 @@ func withoutRetired(key string, record any) any {
 		delete(fields, "losses")
 	}
 	return record
+}
+
+// unwrapAlarmKeys replaces each object that has the key "later" by that key's value.
+func unwrapAlarmKeys(value any) {
+	fields, _ := value.(map[string]any)
+	if later, wraps := fields["later"].(map[string]any); wraps {
+		delete(fields, "later")
+		maps.Copy(fields, later)
+	}
+	for _, inner := range fields {
+		unwrapAlarmKeys(inner)
+	}
 }
 
 func remove(value any, path []string) {
@@ -171,7 +190,7 @@ func isRetired(field string) bool {
 
 func TestCompatReleaseKnowsEveryRecordFamily(t *testing.T) {
 	t.Parallel()
-	table := regexp.MustCompile(`newTable\[\w+\]\("([a-z-]+)"\)`)
+	table := regexp.MustCompile(`newTable\[\w+\]\("([a-z-]+)"`)
 	families := func(dir string) (all []string) {
 		files, err := filepath.Glob(dir + "/*.go")
 		require.NoError(t, err)

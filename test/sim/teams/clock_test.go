@@ -3,8 +3,12 @@ package teams
 import (
 	"context"
 	"sync/atomic"
+	"testing"
+	"testing/synctest"
 	"time"
 	"unsafe"
+
+	"github.com/stretchr/testify/assert"
 )
 
 // withMonotonic is any time with a monotonic reading, which those in virtual time lack.
@@ -26,4 +30,47 @@ func (d *day) stepClock(_ context.Context, dice dice) {
 	step = oneOf(dice, step, -step)
 	d.logf("the clock steps by %v", step)
 	d.service.clock.stepSeconds.Add(int64(step.Seconds()))
+}
+
+// acrossSteps plays a scene once for each direction in which the clock can step.
+func acrossSteps(t *testing.T, play func(d *day, step func())) {
+	t.Helper()
+	for _, by := range []time.Duration{-time.Hour, time.Hour} {
+		synctest.Test(t, func(t *testing.T) {
+			d := newDay(t, 1)
+			d.team = team{
+				Incarnation: true, NewIDs: true, Naming: fixedNames, Size: 2, Drain: sendsNothing,
+				Timeout: 15 * time.Second, AlertAfter: 30 * time.Second,
+			}
+			d.begin()
+			play(d, func() { d.service.clock.stepSeconds.Add(int64(by.Seconds())) })
+		})
+	}
+}
+
+func TestAStepOfTheClockKeepsTheWaitForAConflictsAlarm(t *testing.T) {
+	t.Parallel()
+	acrossSteps(t, func(d *day, step func()) {
+		d.launch(0, 0)
+		time.Sleep(5 * time.Second)
+		step()
+		time.Sleep(5 * time.Second)
+		assert.Empty(d.t, d.receivers.all())
+		time.Sleep(30 * time.Second)
+		assert.Len(d.t, d.receivers.all(), 1)
+	})
+}
+
+func TestAStepOfTheClockKeepsTheTimeAtWhichABrokenChatStopsThePings(t *testing.T) {
+	t.Parallel()
+	acrossSteps(t, func(d *day, step func()) {
+		d.receivers.setChatStatus(500)
+		d.slots[0].kill()
+		time.Sleep(time.Minute)
+		step()
+		time.Sleep(4 * time.Minute)
+		from := time.Now()
+		time.Sleep(10 * time.Minute)
+		assert.Equal(d.t, 10*time.Minute, d.receivers.longestSilence(period{from, time.Now()}))
+	})
 }

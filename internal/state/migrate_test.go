@@ -1,0 +1,97 @@
+package state
+
+import (
+	"encoding/json"
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+)
+
+func loaded(t *testing.T, key, record string) *State {
+	t.Helper()
+	s := New()
+	require.NoError(t, s.Load(map[string][]byte{key: []byte(record)}))
+	return &s
+}
+
+func TestLoad_ShortensOnlyImpossibleDrains(t *testing.T) {
+	t.Parallel()
+	for stored, want := range map[string]string{
+		"2027-01-01": "2027-01-01", "2099-01-01": "2026-01-02", "2600-01-01": "2026-01-02",
+	} {
+		s := loaded(t, "peer/g/w", fmt.Sprintf(`{"group": "g", "id": "w", "status": "draining",
+			"drain": {"received_at": "2026-01-01T00:00:00Z", "deadline": %q, "expected_completion_at": %[1]q},
+			"episode": {"cause": "draining", "deadline": %[1]q}}`, stored+"T00:00:00Z"))
+		p := s.Peers.Get(Name("g", "w"))
+		assert.Equal(t, want, p.Drain.Deadline.Format(time.DateOnly))
+		assert.Equal(t, p.Drain.Deadline, p.Episode.Deadline)
+		assert.Equal(t, stored, p.Drain.ExpectedCompletionAt.Format(time.DateOnly), "that is the worker's own word")
+	}
+}
+
+func TestPlacement_AfterLoad(t *testing.T) {
+	t.Parallel()
+	since := time.Unix(5000, 0)
+	load := func(phase model.Phase, change func(*Placement)) *Placement {
+		x := &Placement{Since: since}
+		x.Phase = phase
+		change(x)
+		x.afterLoad()
+		return x
+	}
+	owned := func(x *Placement) { x.Owner.ID, x.Next = "a", "b" }
+
+	serving := load(model.PhaseServing, owned)
+	assert.Equal(t, RunState{GrantedAt: since, ReadyAt: since}, serving.Run)
+	assert.Empty(t, serving.Next, "no worker prepares it")
+
+	stopping := load(model.PhaseStopping, owned)
+	assert.Equal(t, RunState{GrantedAt: since, End: model.RunMoved}, stopping.Run)
+	assert.Equal(t, "b", stopping.Next)
+
+	resting := load(model.PhaseFree, func(x *Placement) { x.Resting = true })
+	assert.Equal(t, since.Add(resting.QuarantineLength()), resting.NotBefore)
+	assert.Zero(t, resting.Run)
+}
+
+func TestLoad_GivesAWorkloadTheDefaultsOfTheSettingsThatItLacks(t *testing.T) {
+	t.Parallel()
+	want := model.DefaultWorkload("g")
+	want.AlertAfter = 7
+	for _, more := range []string{"", `, "of_a_newer_version": 1`} {
+		s := loaded(t, "secret/workload/g", `{"group": "g", "alert_after_ns": 7`+more+`}`)
+		assert.Equal(t, want, s.Workloads.Of("g"))
+	}
+}
+
+// A setting with a default must not have omitempty, or its zero would come back as that default.
+func TestLoad_KeepsTheZeroOfEachSetting(t *testing.T) {
+	t.Parallel()
+	zeros := model.Workload{Group: "g"}
+	stored, err := json.Marshal(Workload{Workload: zeros})
+	require.NoError(t, err)
+	assert.Equal(t, zeros, loaded(t, "secret/workload/g", string(stored)).Workloads.Of("g"))
+}
+
+func TestAlarmKey_ReadsBothStoredFormsAndWritesOne(t *testing.T) {
+	t.Parallel()
+	const plain = `{"alarm":"subscription.understaffed","group":"g"}`
+	key := AlarmKey{model.EventSubscriptionUnderstaffed, "g"}
+	for stored, want := range map[string]AlarmKey{
+		plain: key,
+		`{"alarm":"","group":"","later":` + plain + `}`: key,
+		`{"alarm":"of.a_newer_version","group":"g"}`:    {},
+	} {
+		var got AlarmKey
+		require.NoError(t, json.Unmarshal([]byte(stored), &got))
+		assert.Equal(t, want, got, stored)
+	}
+	written, err := json.Marshal(key)
+	require.NoError(t, err)
+	assert.JSONEq(t, plain, string(written))
+}
