@@ -29,7 +29,7 @@ func fillLostGroup(s *service) {
 	hook := s.post(201, "/v1/webhooks", object{"url": chat.URL, "groups": []string{"lost"}, "format": "slack"})
 	s.call(200, http.MethodPut, "/v1/workloads/lost", object{
 		"subscriptions": []string{}, "dismiss_after_seconds": 1, "alert_after_seconds": 1,
-		"heartbeat_timeout_seconds": 5,
+		"heartbeat_timeout_seconds": 5, "min_workers": 0,
 	})
 	s.beat("last", object{"group": "lost", "incarnation": "1", "subscriptions": []string{"cleanup"}})
 	eventually(s.t, "the orphan is dismissed, and the chat's webhook is broken", func() bool {
