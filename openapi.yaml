@@ -4684,6 +4684,7 @@ components:
           description: |
             The subscriptions that the worker is starting or stopping. If a draining worker sends both lists, even empty
             ones, claims on all other subscriptions become ready. Without `pending`, they wait for the end of the drain.
+            After such a heartbeat, the drain also ends if the worker's heartbeats stop for the heartbeat timeout.
             The two lists share the limits of `subscriptions`.
           items: {type: string, minLength: 1, maxLength: 255}
         in_flight_count:

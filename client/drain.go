@@ -17,7 +17,7 @@ import (
 func (w *Worker) drain(life context.Context, ended <-chan struct{}) {
 	select {
 	case <-ended:
-		w.Drain(Departure{Within: w.opts.DrainTimeout})
+		w.Drain(Departure{Within: w.opts.DrainWindow()})
 	case <-w.staying.Done():
 	}
 	if life.Err() != nil {
@@ -72,7 +72,8 @@ const jobFarewellTimeout = 2 * time.Minute
 
 func (o *Options) farewellTimeout() time.Duration {
 	if o.NextRunWithin > 0 {
-		return orDefault(o.FarewellTimeout, jobFarewellTimeout)
+		// A scheduler may start no run until the last one has exited.
+		return orDefault(o.FarewellTimeout, min(jobFarewellTimeout, max(o.NextRunWithin/4, time.Second)))
 	}
 	return orDefault(o.FarewellTimeout, DefaultFarewellTimeout)
 }
@@ -136,7 +137,7 @@ func (w *Worker) announce(ctx context.Context, began time.Time, workEnded <-chan
 	for {
 		err := w.sendShutdown(ctx, began)
 		if err == nil {
-			w.resendHandOver()
+			w.beatInDrain()
 			return
 		}
 		if ctx.Err() == nil {
@@ -145,17 +146,25 @@ func (w *Worker) announce(ctx context.Context, began time.Time, workEnded <-chan
 			level = slog.LevelDebug // cron would mail every attempt
 			w.stopShares()          // without the service, no successor can be arranged
 		}
-		if !sleep(ctx, max(retry.NextBackOff(), duringBriefOutage(retryAfter(err), began))) {
+		if w.givesUpAfter(err) || !sleep(ctx, max(retry.NextBackOff(), duringBriefOutage(retryAfter(err), began))) {
 			return
 		}
 	}
 }
 
-// resendHandOver sends another heartbeat if HandOver was called before the shutdown was announced, because the service
-// counts only heartbeats after the announcement.
-func (w *Worker) resendHandOver() {
+// givesUpAfter reports whether a job that has ended cannot deliver its result, because its token is refused.
+func (w *Worker) givesUpAfter(err error) (givesUp bool) {
+	r := refusalOf(err)
+	w.withLock(func(s *state) { givesUp = s.workEnded })
+	return givesUp && w.opts.NextRunWithin > 0 && r != nil &&
+		(r.Status == http.StatusUnauthorized || r.Status == http.StatusForbidden)
+}
+
+// beatInDrain sends a heartbeat right after the announcement. Only such a heartbeat hands work over, and only after one
+// does the service notice if the worker dies in its drain.
+func (w *Worker) beatInDrain() {
 	w.withLock(func(s *state) {
-		if !slices.Equal(s.stopping, s.leftWith) {
+		if !s.workEnded {
 			w.requestHeartbeat()
 		}
 	})
@@ -246,7 +255,7 @@ func (w *Worker) sendFinalNotification(life context.Context) {
 		if err == nil {
 			return
 		}
-		if !sleep(ctx, retry.NextBackOff()) {
+		if w.givesUpAfter(err) || !sleep(ctx, retry.NextBackOff()) {
 			w.opts.Logger.Warn("final notification not accepted", "instance_id", w.InstanceID(), "error", err)
 			return
 		}

@@ -84,7 +84,7 @@ func TestDrain_AWorkerThatIsOverdueGoesOnBeating(t *testing.T) {
 		end()
 		<-w.Done()
 		assert.Equal(t, 29*time.Second, time.Since(n.began))
-		assert.Len(t, n.beats(), 6)
+		assert.Len(t, n.beats(), 7)
 		assert.Equal(t, []string{"invoices"}, names(n.beats()[5].body["pending"]), "or the service takes it back")
 	})
 }
@@ -247,4 +247,45 @@ func TestDrain_ADrainNamesWhatOnClaimIsBeginning(t *testing.T) {
 		<-w.Done()
 		assert.Equal(t, []string{"invoices", "stock"}, names(n.to("/v1/shutdowns")[0].body["subscriptions"]))
 	})
+}
+
+func TestDrain_APatientDrainAnnouncesAnHourAndReportsWorkAtOnce(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := newNetwork("a")
+		w, end := n.worker(t, client.Options{
+			PatientDrain: true,
+			OnDrain: func(context.Context, client.Departure) error {
+				time.Sleep(time.Second)
+				return nil
+			},
+		}, "a")
+		pass(time.Second)
+		end()
+		<-w.Done()
+		assert.EqualValues(t, 3600, n.to("/v1/shutdowns")[0].body["drain_timeout_seconds"])
+		assert.Subset(t, n.beats()[1].body, object{"pending": []any{"invoices"}, "in_flight_count": 1.0, "progress": 0.0})
+	})
+}
+
+func TestDrain_AJobRetriesItsResultOnlyUntilTheNextRunIsNear(t *testing.T) {
+	refusing := func(request) (int, any) {
+		return http.StatusUnauthorized, object{"type": "urn:coordsvc:problem:unauthorized", "title": "No", "status": 401}
+	}
+	for name, c := range map[string]struct {
+		service      func(request) (int, any)
+		within, want time.Duration
+	}{
+		"a daily job":     {nil, 25 * time.Hour, 2 * time.Minute},
+		"a frequent job":  {nil, time.Minute, 15 * time.Second},
+		"a refused token": {refusing, 25 * time.Hour, 0},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			n := newNetwork()
+			n.set("a", c.service)
+			w := startOn(t, n, client.Options{NextRunWithin: c.within})
+			w.Drain(client.Departure{})
+			<-w.Done()
+			assert.Equal(t, c.want, time.Since(n.began), name)
+		})
+	}
 }

@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"math"
 	"slices"
 	"time"
@@ -39,6 +40,10 @@ func (w *Worker) buildHeartbeat() *rest.HeartbeatRequest {
 		m.Pending = new(slices.Clone(s.stopping))
 		if len(s.subscriptions) == 0 && s.inFlight != nil && *s.inFlight == 0 {
 			m.InFlightCount = nil
+		}
+		if w.opts.PatientDrain {
+			m.InFlightCount = new(max(*cmp.Or(s.inFlight, new(int64)), 1))
+			m.Progress = cmp.Or(s.progress, new(int64))
 		}
 	}
 	if w.shares != nil {

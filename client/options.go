@@ -79,7 +79,8 @@ type Options struct {
 	// Transient is for one run of a job. Unless it fails, the service emits no events for it, and soon forgets it.
 	Transient bool
 	// NextRunWithin makes the worker one run of a job, whose next run must begin within this time. Its subscriptions
-	// are idle until then, unless it leaves with HealthFailure. Its last message is retried for two minutes.
+	// are idle until then, unless it leaves with HealthFailure. Its last message is retried for two minutes, or for a
+	// quarter of this time if that is less.
 	NextRunWithin time.Duration
 
 	// Token is sent as a bearer token. TokenFile is a file with one, read again for each request, so that it
@@ -95,6 +96,9 @@ type Options struct {
 	RequestTimeout time.Duration
 	// DrainTimeout is the drain window that is announced when ctx ends or an operator asks for a drain.
 	DrainTimeout time.Duration
+	// PatientDrain is for work whose supervisor has the deadline. The worker then announces an hour instead, and reports
+	// its drain as work in flight, so that it counts as stuck if it makes no progress.
+	PatientDrain bool
 	// FarewellTimeout is for how long the last message is tried once the work has ended. By default that is until 8 s
 	// after the drain began, and at least 1 s; or DefaultFarewellTimeout, if the work has ended without a drain.
 	FarewellTimeout time.Duration
@@ -140,6 +144,14 @@ type Departure struct {
 	Within time.Duration
 	// Metadata is included in the event.
 	Metadata map[string]any
+}
+
+// DrainWindow returns the drain window that is announced when ctx ends or an operator asks for a drain.
+func (o Options) DrainWindow() time.Duration {
+	if o.PatientDrain {
+		return time.Hour
+	}
+	return orDefault(o.DrainTimeout, DefaultDrainTimeout)
 }
 
 // Validate returns an error if the options are invalid. Start performs the same check.

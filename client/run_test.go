@@ -192,13 +192,13 @@ func TestShare_HasADeadlineOnceItsWorkerIsCutOff(t *testing.T) {
 	})
 }
 
-func TestRun_KeepsItsWorkInADrainUntilThereIsASuccessorOrHalfTheWindowIsOver(t *testing.T) {
+func TestRun_KeepsItsWorkInADrainUntilThereIsASuccessorOrTheStopLimit(t *testing.T) {
 	for name, c := range map[string]struct {
 		meanwhile func(*placer)
 		took      time.Duration
 	}{
 		"a successor":  {func(p *placer) { p.give(3, "continue", nil) }, 0},
-		"no successor": {func(*placer) {}, 15 * time.Second},
+		"no successor": {func(*placer) {}, 5 * time.Second},                    // the stop limit of 7 s, truncated
 		"no service":   {func(p *placer) { p.set("a", nil) }, 5 * time.Second}, // 8 s for its last message, truncated
 	} {
 		synctest.Test(t, func(t *testing.T) {

@@ -13,12 +13,16 @@ func (w *Worker) stopShares() {
 }
 
 // drainShares waits until all handlers have stopped. The service takes each off the list when another worker has room.
-// If it does not answer, or half of the window is over, the worker stops the rest by itself.
+// If it does not answer, or half of the window or the stop limit is over, the worker stops the rest.
 func (w *Worker) drainShares(within time.Duration) {
 	s := w.shares
-	half := time.NewTimer(within / 2)
+	patience := within / 2
+	if !w.hasLongDrain() {
+		patience = min(patience, stopLimit)
+	}
+	giveUp := time.NewTimer(patience)
 	slow := time.NewTimer(time.Second)
-	defer half.Stop()
+	defer giveUp.Stop()
 	defer slow.Stop()
 	for {
 		if w.Snapshot().Err != nil {
@@ -36,10 +40,10 @@ func (w *Worker) drainShares(within time.Duration) {
 		case <-s.changed:
 		case <-slow.C:
 			if kept > 0 && !w.opts.Staged { // with staged handlers, the wait is normal while a successor loads
-				w.opts.Logger.Warn("no other worker has room; still serving for up to half of the drain timeout",
-					"subscriptions", kept, "at_most", within/2)
+				w.opts.Logger.Warn("no other worker has room; still serving",
+					"subscriptions", kept, "at_most", patience)
 			}
-		case <-half.C:
+		case <-giveUp.C:
 			w.stopShares()
 		}
 	}
@@ -59,7 +63,7 @@ func (w *Worker) awaitLastCheckpoints(within time.Duration) {
 		unsaved := s.outbox.unsavedStopped(s)
 		leaving := time.Since(w.state.leftAt)
 		silence := min(leaving, time.Since(s.outbox.receiptAt))
-		patience := lastWorkerStop
+		patience := stopLimit
 		if w.hasLongDrain() {
 			patience = DefaultDrainTimeout
 		}

@@ -23,9 +23,9 @@ const StopLost = "lost"
 
 const (
 	stopDrained = "drained"
-	// lastWorkerStop is how long a group's last worker waits for its handlers. It leaves time for the final messages
-	// before Docker sends SIGKILL after 10 s.
-	lastWorkerStop = 7 * time.Second
+	// stopLimit is how long a leaving worker lets its handlers run, unless its drain is long. It leaves time for the
+	// final messages before Docker sends SIGKILL after 10 s.
+	stopLimit = 7 * time.Second
 	// afterLastStep is the part of a long drain that is reserved for the final messages.
 	afterLastStep = 5 * time.Second
 )
@@ -125,8 +125,8 @@ func (w *Worker) deadlineOf(r *runningHandler, order rest.Stop) (deadline time.T
 		return deadline, setting
 	}
 	within, limit := d.Within, "the drain timeout of "
-	if order.Last != nil && *order.Last && within > lastWorkerStop && !w.hasLongDrain() {
-		within, limit = lastWorkerStop, "the last worker's "
+	if within > stopLimit && !w.hasLongDrain() {
+		within, limit = stopLimit, "the stop limit of "
 	}
 	if end := w.state.leftAt.Add(within); end.Before(deadline) {
 		return end, limit + within.String()

@@ -91,7 +91,10 @@ func startChild(o *Options, environ []string) (*child, error) {
 	spec.Recycle = o.Recycle && (len(o.Each) == 0 || o.List.Path != "") // see awaitLast
 	spec.KeepStderr = o.ReportStderr
 	spec.AfterKeeper = syscall.SIGKILL
+	spec.ThroughShells = o.Managed()
 	if !o.Managed() {
+		spec.Job = o.isJob()
+		spec.LimitsLeftovers = o.Worker.PatientDrain
 		spec.AfterKeeper = spec.StopSignal
 		// The last heartbeat may be a third of the timeout old, and another worker may start once that has passed.
 		timeout := cmp.Or(o.heartbeatTimeout, model.DefaultConfig().Default.HeartbeatTimeout)
@@ -122,8 +125,8 @@ func (c *child) wait(terminate func()) exitStatus {
 // isStopSignal reports whether a signal asks the agent to shut down.
 func isStopSignal(s os.Signal) bool { return s == syscall.SIGTERM || s == syscall.SIGINT }
 
-// signal sends SIGKILL, and the signals that ask for a stop, to the whole child. Other signals reach only its process
-// group.
+// signal sends SIGKILL, and the signals that ask for a stop, to the whole child. The package keeper decides which of
+// its processes gets a signal, and when.
 func (c *child) signal(s os.Signal) {
 	number, _ := s.(syscall.Signal)
 	switch {

@@ -42,6 +42,8 @@ type agent struct {
 	end   exitStatus
 	// preemptions receives the clouds' preemption notices. Its buffer has room for all of them.
 	preemptions chan preemption.Notice
+	// lost is closed when another worker has taken one of the child's subscriptions over, with Options.StopOnLost.
+	lost chan struct{}
 
 	// leaving is the signal that will stop the child, once a shutdown has begun. due is when it is sent at the latest,
 	// and killed is when the drain's time is over.
@@ -61,6 +63,15 @@ func Run(ctx context.Context, o Options) (int, error) {
 	}
 	ctx, o.terminate = context.WithCancel(ctx)
 	defer o.terminate()
+	if os.Getpid() == 1 {
+		reaping, stopReaping := context.WithCancel(context.WithoutCancel(ctx))
+		defer stopReaping()
+		go keeper.ReapInherited(reaping)
+	}
+	if os.Getppid() == 1 && keeper.IsShell(1) {
+		o.Logger.Warn("the agent's parent is a shell that is process 1, so no stop signal will reach the agent; " +
+			"start the agent with exec")
+	}
 	if o.ProbeListen != "" {
 		setReady, stopProbe, err := serveProbe(ctx, &o)
 		if err != nil {
@@ -74,7 +85,7 @@ func Run(ctx context.Context, o Options) (int, error) {
 	}
 	a := &agent{
 		opts: o, environ: o.Environ, ended: make(chan struct{}), due: newStoppedTimer(), killed: newStoppedTimer(),
-		preemptions: make(chan preemption.Notice, len(o.Preemption.Clouds)),
+		preemptions: make(chan preemption.Notice, len(o.Preemption.Clouds)), lost: make(chan struct{}),
 	}
 	a.opts.Preemption.Logger = o.Logger
 	life, stop := context.WithCancel(context.WithoutCancel(ctx))
@@ -90,8 +101,10 @@ func Run(ctx context.Context, o Options) (int, error) {
 	}
 	o.Worker.OnDrain = a.awaitChild
 	if o.StopOnLost { // the agent cannot stop a part of the child, so it stops all of it
+		lose := sync.OnceFunc(func() { close(a.lost) })
 		o.Worker.OnClaimLost = func(_ context.Context, c client.Claim) {
 			if c.ID == "" { // ignore a claim that the child made but never started
+				lose()
 				o.terminate()
 			}
 		}
@@ -133,6 +146,7 @@ func (a *agent) supervise(ctx context.Context) {
 	var terminate <-chan time.Time
 	draining := a.worker.Draining()
 	var announced <-chan struct{}
+	lost := a.lost
 	for {
 		select {
 		case a.end = <-a.child.exited:
@@ -152,6 +166,11 @@ func (a *agent) supervise(ctx context.Context) {
 			if a.leaving == nil {
 				a.recalled = true
 				announced = a.handleSignal(syscall.SIGTERM)
+			}
+		case <-lost: // the work must not go on beside its new owner, so the agent's patience ends
+			lost = nil
+			if a.opts.Worker.PatientDrain {
+				a.killed.Reset(a.opts.Worker.DrainTimeout)
 			}
 		case n := <-a.preemptions:
 			if a.leaving == nil {
@@ -177,12 +196,17 @@ func (a *agent) handleSignal(s os.Signal) (announced <-chan struct{}) {
 		a.child.signal(s)
 		return nil
 	}
-	return a.leave(s, client.Departure{Within: a.opts.Worker.DrainTimeout})
+	select {
+	case <-a.lost:
+		return a.leave(s, client.Departure{Within: a.opts.Worker.DrainTimeout})
+	default:
+		return a.leave(s, client.Departure{Within: a.opts.Worker.DrainWindow()})
+	}
 }
 
 // preempted logs a preemption notice, and returns its drain, which ends no later than the machine does.
 func preempted(o *Options, n preemption.Notice) client.Departure {
-	window := o.Worker.DrainTimeout
+	window := o.Worker.DrainWindow()
 	if n.Within > 0 {
 		window = min(window, n.Within)
 	}
@@ -197,7 +221,7 @@ func preempted(o *Options, n preemption.Notice) client.Departure {
 func (a *agent) leave(s os.Signal, d client.Departure) (announced <-chan struct{}) {
 	a.leaving = s
 	a.worker.Drain(d)
-	if !a.opts.Overstay {
+	if !a.opts.Overstay && !a.opts.Worker.PatientDrain {
 		a.killed.Reset(d.Within)
 	}
 	seen := a.worker.Snapshot()

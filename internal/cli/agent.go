@@ -6,12 +6,10 @@ import (
 	"errors"
 	"log/slog"
 	"os"
-	"os/signal"
 	"runtime/debug"
 	"slices"
 	"strconv"
 	"strings"
-	"syscall"
 
 	"github.com/spf13/cobra"
 
@@ -45,7 +43,7 @@ func agentCommand(s *streams) *cobra.Command {
 		Use:   "agent [flags] -- COMMAND [ARGUMENT...]",
 		Short: "Run a program as a worker: send its heartbeats, and drain before it stops",
 		Long: `Run a program as a worker. The agent sends heartbeats while the program runs. On SIGTERM, it
-announces the shutdown, forwards the signal, and gives the program --drain-timeout to finish.
+announces the shutdown, forwards the signal, and waits for the program to finish.
 
   --subscriptions   the program chooses its own work, and the agent reports it
   --replacement     run it for orphaned --subscriptions, until an ordinary worker is back
@@ -81,7 +79,7 @@ handed its work back, and with 4 if it cannot reach coordsvc for the workload's 
 		"comma-separated URLs of the replicas [COORDSVC_SERVER] (default "+defaultServer+")")
 	flags.StringVar(&o.Worker.Group, "group", "default", "the worker's group")
 	flags.StringVar(&o.Worker.InstanceID, "instance-id", "",
-		"the worker's id (required without --each, --all, --elect, --next-run-within or --replacement, where it is a prefix)")
+		"the worker's id, or its prefix with --replacement; without it, the agent uses the host's name and its process id")
 	parse.ListVar(flags, &o.Each, "each",
 		"the names that this agent offers, such as 'bot-{0..7}' or 'tenant-{..}'")
 	f.registerStepsAndList(flags)
@@ -112,9 +110,9 @@ handed its work back, and with 4 if it cannot reach coordsvc for the workload's 
 	flags.StringVar(&o.Worker.CAFile, "tls-ca-file", "",
 		"PEM file of the CAs that verify an https:// server ["+envCAFile+"] (default the system's)")
 	parse.DurationVar(flags, &o.Worker.DrainTimeout, "drain-timeout", o.Worker.DrainTimeout,
-		"the time that the program has to finish")
+		"kill a stopping program after this time; an agent that only watches does so only if you give the flag")
 	flags.StringVar(&f.stopSignal, "stop-signal", "",
-		"the signal that stops the program (default TERM, or the one that the agent got)")
+		"the signal that stops the program, and also the agent (default TERM, or the one that the agent got)")
 	flags.BoolVar(&o.Recycle, "recycle", false, "restart the program when it exits with 0")
 	flags.BoolVar(&o.StopOnLost, "stop-on-lost", false,
 		"stop the program when another process has taken over one of its subscriptions; on with a fixed --subscriptions")
@@ -140,23 +138,21 @@ handed its work back, and with 4 if it cannot reach coordsvc for the workload's 
 }
 
 func (f *agentFlags) run(cmd *cobra.Command, s *streams, args []string) error {
-	// A program whose subscriptions are fixed cannot give one up, so it would run that work beside the new owner.
-	if o := &f.options; !cmd.Flags().Changed("stop-on-lost") && !o.StopOnLost {
-		o.StopOnLost = len(o.Worker.Subscriptions) > 0 && o.StateFile+o.StateCommand == ""
+	o := &f.options
+	// A program whose subscriptions are fixed cannot give one up, so it would run that work beside the new owner. But
+	// the runs of a job are no rivals.
+	if !cmd.Flags().Changed("stop-on-lost") && !o.StopOnLost {
+		o.StopOnLost = len(o.Worker.Subscriptions) > 0 && o.StateFile+o.StateCommand == "" && o.Worker.NextRunWithin == 0
 	}
 	// Keep the agent's heap small, so that it leaves memory to the program.
 	debug.SetGCPercent(25)
-	o := &f.options
 	if err := f.fill(s, args); err != nil {
 		return err
 	}
-	signals := make(chan os.Signal, 64)
-	signal.Notify(signals, syscall.SIGTERM, syscall.SIGINT, syscall.SIGQUIT, syscall.SIGUSR1, syscall.SIGUSR2,
-		syscall.SIGALRM, syscall.SIGCONT, syscall.SIGWINCH)
-	if !signal.Ignored(syscall.SIGHUP) { // under nohup, the program must ignore it too
-		signal.Notify(signals, syscall.SIGHUP)
-	}
-	defer signal.Stop(signals)
+	// Nobody waits for the work of a program that is only watched, and its supervisor has a deadline of its own.
+	o.Worker.PatientDrain = !o.Managed() && !o.Replacement && !o.Overstay && !cmd.Flags().Changed("drain-timeout")
+	signals, stop := catchSignals(o.StopSignal)
+	defer stop()
 	o.Signals = signals
 	code, err := agent.Run(cmd.Context(), *o)
 	switch {
@@ -182,16 +178,10 @@ func (f *agentFlags) fill(s *streams, args []string) error {
 	if err := f.fillList(); err != nil {
 		return err
 	}
-	// A missing mode is reported later.
-	if o.Managed() || o.Once || o.Worker.Capacity != 0 || o.Worker.NextRunWithin != 0 {
-		o.Worker.InstanceID = cmp.Or(o.Worker.InstanceID, client.DefaultInstanceID())
-	}
 	if o.Replacement { // duplicates with the same id would all get the work
 		o.Worker.InstanceID = cmp.Or(o.Worker.InstanceID, "replacement") + "-" + strings.ToLower(rand.Text()[:8])
 	}
-	if o.Worker.InstanceID == "" {
-		return usageError("--instance-id is missing")
-	}
+	o.Worker.InstanceID = cmp.Or(o.Worker.InstanceID, client.DefaultInstanceID())
 	o.Worker.Subscriptions = slices.DeleteFunc(o.Worker.Subscriptions, func(name string) bool { return name == "" })
 	if err := cmp.Or(checkNotSplit("each", o.Each), checkNotSplit("subscriptions", o.Worker.Subscriptions),
 		checkProgram(o.Each, args)); err != nil {

@@ -160,17 +160,22 @@ func (l Limits) checkDrainWindow(wrong *FieldErrors, n *Shutdown) {
 		wrong.Add("/drain_timeout_seconds", "cannot be combined with expected_completion_at; send one of them")
 	case n.HasDrainTimeout && n.DrainTimeout < 0:
 		wrong.Add("/drain_timeout_seconds", "is negative; a drain lasts 0 seconds or more")
-	case n.HasDrainTimeout && n.DrainTimeout > l.MaxDrain:
+	case n.HasDrainTimeout && n.DrainTimeout > l.longestAnnouncedDrain():
 		wrong.Add("/drain_timeout_seconds", l.drainDetail())
 	case !n.HasDrainTimeout && !hasCompletion:
 		wrong.Add("/expected_completion_at", "is required unless drain_timeout_seconds is given")
-	case hasCompletion && windowTooLong(n, l.MaxDrain):
+	case hasCompletion && windowTooLong(n, l.longestAnnouncedDrain()):
 		wrong.Add("/expected_completion_at", l.drainDetail())
 	}
 }
 
+// longestAnnouncedDrain is at least the hour that a watching agent announces without knowing MaxDrain. The rules
+// shorten the drain to that limit.
+func (l Limits) longestAnnouncedDrain() time.Duration { return max(l.MaxDrain, time.Hour) }
+
 func (l Limits) drainDetail() string {
-	return fmt.Sprintf("makes the drain longer than %s seconds", strconv.FormatFloat(l.MaxDrain.Seconds(), 'f', -1, 64))
+	seconds := strconv.FormatFloat(l.longestAnnouncedDrain().Seconds(), 'f', -1, 64)
+	return fmt.Sprintf("makes the drain longer than %s seconds", seconds)
 }
 
 // windowEndsBeforeStart compares the two ends in the sender's own clock; without a start there is nothing to compare.

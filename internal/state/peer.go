@@ -247,9 +247,16 @@ func (p *Peer) WorksInDrain() bool {
 }
 
 // HasTimeout reports whether the service must watch for missing heartbeats from this peer. Stale and stopped peers are
-// not watched. A draining peer is watched only if it sends can_serve.
+// not watched. A draining peer is watched only if it sends can_serve, or has sent pending during its drain.
 func (p *Peer) HasTimeout() bool {
-	return p.Status == model.StatusHealthy || p.Status == model.StatusTerminated && !p.WorkFinished || p.Placed()
+	return p.Status == model.StatusHealthy || p.Status == model.StatusTerminated && !p.WorkFinished || p.Placed() ||
+		p.Status == model.StatusDraining && p.HandsOver
+}
+
+// Vanished reports whether the heartbeats of a peer stopped while they still reported its drain as unfinished.
+func (p *Peer) Vanished() bool {
+	return p.Status == model.StatusTerminated && p.WorkFinished && p.HandsOver && p.Drain.FinishedAt.IsZero() &&
+		p.Drain.StoppedAt.IsZero()
 }
 
 // EndUncertain reports whether the peer's drain deadline has passed, but the service does not know yet whether its

@@ -59,6 +59,8 @@ type RunSet struct {
 	OfReplacement bool `json:"of_replacement,omitempty"`
 	// Announced is true if the process has reported its own crash, with the intent health_failure.
 	Announced bool `json:"announced,omitempty"`
+	// Vanished is true if its heartbeats stopped before its drain had finished.
+	Vanished bool `json:"vanished,omitempty"`
 	// Tokens has the fencing tokens of the claimed subscriptions, keyed by their position in Subscriptions.
 	Tokens map[int]uint64 `json:"tokens,omitempty"`
 }
@@ -86,6 +88,8 @@ func (s *RunSet) Run(i int) Run {
 		run.EndedAt = model.Later(s.EndedAt, began)
 	}
 	switch {
+	case s.Vanished:
+		run.Detail = "it vanished before its drain had finished; check the supervisor's deadline"
 	case s.End != model.RunCrashed && s.End != model.RunCutOff:
 	case s.Announced:
 		run.Detail = "it reported that itself"

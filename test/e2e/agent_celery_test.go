@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"net/url"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strconv"
 	"strings"
@@ -76,4 +77,73 @@ func TestTheManualsCeleryWorkersCountOnlyWhileTheyConsume(t *testing.T) {
 	code, _ := first.awaitExit()
 	assert.Zero(t, code, first.stderr())
 	assert.Equal(t, "graceful", shutdownOf(t, s.get("/v1/peers/a"))["intent"])
+}
+
+// get sends a request to a socket in the program's directory, and delivers the body of the response.
+func (r *trial) get(socket string) <-chan string {
+	answer := make(chan string, 1)
+	curl := exec.CommandContext(r.t.Context(), "curl", "-s", "--noproxy", "*", "--unix-socket", socket, "http://app/")
+	curl.Dir = r.dir
+	go func() {
+		body, _ := curl.Output() // a dropped request has none
+		answer <- string(body)
+	}()
+	return answer
+}
+
+const slowWork = `import os, time
+def work():
+    os.write(1, b"begun\n")
+    while not os.path.exists("finish"):
+        time.sleep(0.05)
+    os.write(1, b"finished\n")
+`
+
+func TestCeleryFinishesItsTaskUnderTheAgent(t *testing.T) {
+	t.Parallel()
+	const tasks = slowWork + `from celery import Celery, signals
+app = Celery("app", broker="memory://")
+task = app.task(name="work")(work)
+signals.worker_ready.connect(lambda **_: task.delay() and None, weak=False)
+`
+	comparison{
+		files:   map[string]string{"app.py": tasks},
+		command: []string{program.Built(t, "celery/bin/python"), "-B", "-m", "celery", "-q", "-A", "app", "worker", "-c", "1"},
+		play: func(r *trial) {
+			r.await("begun")
+			r.signal(syscall.SIGTERM)
+			time.Sleep(5 * time.Second) // the last placed worker waits three seconds for a successor
+			r.touch("finish")
+		},
+		want: outcome{[]string{"begun", "", "worker: Warm shutdown (MainProcess)", "finished"}, 0},
+	}.compare(t, watching, placing)
+}
+
+func TestGunicornAnswersASlowRequestAcrossAReloadUnderTheAgent(t *testing.T) {
+	t.Parallel()
+	program.Need(t, "curl")
+	const app = slowWork + `def app(_, respond):
+    work()
+    respond("200 OK", [])
+    return [b"answer"]
+`
+	comparison{
+		files: map[string]string{"app.py": app},
+		command: []string{
+			program.Built(t, "celery/bin/python"), "-B", "-m", "gunicorn", "--no-control-socket", "--timeout", "0",
+			"--graceful-timeout", "600", "-b", "unix:socket", "app:app",
+		},
+		play: func(r *trial) {
+			eventually(r.t, "it listens", func() bool {
+				_, err := os.Stat(filepath.Join(r.dir, "socket"))
+				return err == nil
+			})
+			time.Sleep(time.Second) // it binds before it listens
+			answer := r.get("socket")
+			signalDuringWork(syscall.SIGHUP)(r)
+			assert.Equal(r.t, "answer", <-answer)
+			r.signal(syscall.SIGTERM)
+		},
+		want: outcome{[]string{"begun", "finished"}, 0},
+	}.compare(t, watching)
 }

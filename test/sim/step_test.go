@@ -181,7 +181,7 @@ func TestScenarioALongStepEndsInPeaceOrItsRunSaysWhatHasCutIt(t *testing.T) {
 		"a join and a pause":  {joinAndPause, time.Hour, 0, "the default grace of 10s"},
 		"a long drain":        {deploy, 2 * time.Minute, 0, ""},
 		"too short a drain":   {deploy, time.Minute, 0, "the drain timeout of 1m0s"},
-		"the default drain":   {deploy, 0, 0, "the default grace of 10s"},
+		"the default drain":   {deploy, 0, 0, "the stop limit of 7s"},
 		"the last worker":     {stop, 2 * time.Minute, 0, ""},
 	} {
 		t.Run(name, func(t *testing.T) {

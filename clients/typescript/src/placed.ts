@@ -12,8 +12,8 @@ const MAX_REFUSALS = 16 << 10;
 /** A poison message that arrives long after a rollout must not take all workers out of service. */
 const READY_FOR_GOOD = 600;
 
-/** The last worker leaves time for its last messages before the SIGKILL that Docker sends after 10 s. */
-const LAST_WORKER_STOP = 7;
+/** A leaving worker keeps time for its last messages before the SIGKILL that Docker sends after 10 s. */
+const STOP_LIMIT = 7;
 
 /** The least time for which the last checkpoints are tried. */
 const LAST_SAVE = 2;
@@ -165,7 +165,7 @@ export class Placed extends Member {
   /** The next owners start as soon as the last notification arrives, so it waits for the last checkpoints. */
   protected idle(): boolean {
     const since = this.leavingSince ?? Infinity;
-    const patience = this.#hasLongDrain() ? USUAL_DRAIN : LAST_WORKER_STOP;
+    const patience = this.#hasLongDrain() ? USUAL_DRAIN : STOP_LIMIT;
     const silent = Math.max(since, this.#outbox.receiptAt) + patience; // a busy service needs many requests
     const cutShort = Math.min(since + this.drain, silent);
     return this.vacated() || (this.#running.size === 0 && clock() >= Math.max(this.#lastEnded + LAST_SAVE, cutShort));
@@ -188,12 +188,12 @@ export class Placed extends Member {
     }
     if (this.leavingSince !== undefined && !this.#closed) {
       // The service takes each name off the list when another worker has room.
-      const half = this.leavingSince + this.drain / 2;
-      this.#closed = now >= half || this.failures > 1 || this.announcementFailed;
-      deadline = Math.min(deadline, half);
+      const until = this.leavingSince + Math.min(this.drain / 2, this.#hasLongDrain() ? Infinity : STOP_LIMIT);
+      this.#closed = now >= until || this.failures > 1 || this.announcementFailed;
+      deadline = Math.min(deadline, until);
       const unexpected = this.#listed.size > 0 && !this.options.staged; // a staged successor is loading
       if (now >= this.leavingSince + 1 && unexpected) {
-        this.#warnOnce(`no other worker has room; serving for at most ${Math.ceil(half - now)} s more`);
+        this.#warnOnce(`no other worker has room; serving for at most ${Math.ceil(until - now)} s more`);
       }
     }
     if (now >= this.#followAt || this.leavingSince !== undefined) this.#follow(now);
@@ -258,8 +258,8 @@ export class Placed extends Member {
       this.#endOfGrace(share, order, now),
       { at: since + this.drain, setting: `the drain of ${this.drain} s` },
     ];
-    if (order.last && !this.#hasLongDrain()) {
-      ends.push({ at: since + LAST_WORKER_STOP, setting: `the last worker's ${LAST_WORKER_STOP} s` });
+    if (!this.#hasLongDrain()) {
+      ends.push({ at: since + STOP_LIMIT, setting: `the stop limit of ${STOP_LIMIT} s` });
     }
     return ends.reduce((first, other) => (other.at < first.at ? other : first));
   }

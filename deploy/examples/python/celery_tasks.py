@@ -16,6 +16,7 @@ from celery.concurrency import solo
 from celery.worker import state
 
 REPORT_EVERY = 5  # seconds
+DIRECT = urllib.request.build_opener(urllib.request.ProxyHandler({}))  # http_proxy cannot reach the agent
 
 app = Celery("orders", broker=os.environ.get("BROKER_URL", "amqp://127.0.0.1"))
 
@@ -23,7 +24,7 @@ app = Celery("orders", broker=os.environ.get("BROKER_URL", "amqp://127.0.0.1"))
 def report(queues: list[str]) -> None:
     if agent := os.environ.get("COORDSVC_AGENT"):
         try:
-            urllib.request.urlopen(f"{agent}/subscriptions", json.dumps(queues).encode(), timeout=1).close()
+            DIRECT.open(f"{agent}/subscriptions", json.dumps(queues).encode(), timeout=1).close()
         except OSError as error:  # keep working, whatever happens to the agent
             logging.getLogger(__name__).warning("cannot report to coordsvc: %s", error)
 

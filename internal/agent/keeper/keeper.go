@@ -62,7 +62,7 @@ type keeper struct {
 	stopRequested bool
 	// stopAt and killAt are when the keeper will send these signals, or zero.
 	stopAt, killAt time.Time
-	// sent is the last signal that asked the program to stop, or 0. reached has the process groups that got it.
+	// sent is the last signal that asked the program to stop, or 0. reached has the processes that got it.
 	sent       syscall.Signal
 	reached    map[int]bool
 	searchedAt time.Time
@@ -91,6 +91,7 @@ func (k *keeper) run() {
 		last = k.runOnce(terminal)
 	}
 	terminal.giveBack()
+	k.fuse.arm(0, 0) // it would hit what a job has left in its process group
 	if k.stderr != nil && last.Ended != nil {
 		last.Ended.Stderr = k.stderr.finish()
 	}
@@ -142,9 +143,14 @@ func (k *keeper) start(t terminal) (err error) {
 	if k.stderr != nil {
 		files[syscall.Stderr] = k.stderr.in.Fd()
 	}
-	attributes := &syscall.SysProcAttr{Setpgid: true, Foreground: t.owned}
-	k.pid, err = syscall.ForkExec(k.spec.Path, k.spec.Args, //nolint:gosec // what it is for
-		&syscall.ProcAttr{Env: k.spec.Environ, Files: files, Sys: attributes})
+	attributes := &syscall.ProcAttr{
+		Env: k.spec.Environ, Files: files, Sys: &syscall.SysProcAttr{Setpgid: true, Foreground: t.owned},
+	}
+	k.pid, err = syscall.ForkExec(k.spec.Path, k.spec.Args, attributes) //nolint:gosec // what it is for
+	if errors.Is(err, syscall.ENOEXEC) {                                // a script without #!, which execvp also gives to the shell
+		args := append([]string{"sh", k.spec.Path}, k.spec.Args[1:]...)
+		k.pid, err = syscall.ForkExec("/bin/sh", args, attributes) //nolint:gosec // as above
+	}
 	if err == nil {
 		k.fuse.arm(k.pid, k.spec.AfterKeeper)
 	}
@@ -153,7 +159,7 @@ func (k *keeper) start(t terminal) (err error) {
 
 // awaitEnd returns when the program's last process has ended.
 func (k *keeper) awaitEnd() {
-	for k.reap() {
+	for k.reap() && !k.isJobOver() {
 		k.sendDueSignals(time.Now())
 		select {
 		case <-k.exits:
@@ -168,6 +174,11 @@ func (k *keeper) awaitEnd() {
 			k.handleSignalRequest(o)
 		}
 	}
+}
+
+// isJobOver reports whether a job's first process has ended by itself, or was stopped and has left only daemons.
+func (k *keeper) isJobOver() bool {
+	return k.spec.Job && k.exit != nil && (!k.stopRequested || len(k.processes()) == 0)
 }
 
 // nextTimer returns a timer if the keeper must act without an event, and nil otherwise.
@@ -187,6 +198,9 @@ func (k *keeper) reap() bool {
 		var status syscall.WaitStatus
 		switch pid, err := syscall.Wait4(-1, &status, syscall.WNOHANG, nil); {
 		case errors.Is(err, syscall.ECHILD):
+			if hasSurvivors(k.pid) {
+				k.signalAdopted()
+			}
 			return hasSurvivors(k.pid)
 		case pid == 0:
 			if collected || time.Since(k.searchedAt) >= orphanScanInterval {
@@ -204,7 +218,17 @@ func (k *keeper) firstEnded(status syscall.WaitStatus) {
 	if status.Signaled() {
 		k.exit = &Exit{Signal: status.Signal()}
 	}
-	if !k.stopRequested {
+	switch {
+	case !k.stopRequested:
 		k.stopAt = time.Now().Add(linger)
+	case k.spec.LimitsLeftovers && !k.wasOnlyAWrapper():
+		k.killWithin(k.spec.DrainTimeout)
 	}
+}
+
+// wasOnlyAWrapper reports whether the first process has died of the stop signal, as `sh` and `npm` do. The real work is
+// then in the processes that it has left. After SIGINT, those may be in the background, where they ignore the signal.
+func (k *keeper) wasOnlyAWrapper() bool {
+	const signalled = 128
+	return k.sent != syscall.SIGINT && (k.exit.Signal == k.sent || k.exit.Code == signalled+int(k.sent))
 }

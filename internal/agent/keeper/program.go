@@ -2,6 +2,7 @@ package keeper
 
 import (
 	"cmp"
+	"context"
 	"encoding/gob"
 	"errors"
 	"fmt"
@@ -10,6 +11,8 @@ import (
 	"log/slog"
 	"os"
 	"os/exec"
+	"os/signal"
+	"slices"
 	"strconv"
 	"sync"
 	"sync/atomic"
@@ -120,6 +123,34 @@ func killUnsupervised() {
 	}
 }
 
+// ReapInherited collects the ended processes that are this one's children only because it is process 1, such as those
+// that `docker exec` leaves behind. It returns when ctx ends.
+func ReapInherited(ctx context.Context) {
+	exits := make(chan os.Signal, 1)
+	signal.Notify(exits, syscall.SIGCHLD)
+	defer signal.Stop(exits)
+	for {
+		ended := slices.DeleteFunc(descendants(), func(p process) bool { return p.parent != os.Getpid() || !p.ended })
+		select {
+		case <-ctx.Done():
+			return
+		case <-time.After(time.Second): // meanwhile, os/exec collects the children that it has started
+		}
+		keepers.Lock()
+		for _, p := range ended {
+			if !keepers.pids[p.pid] {
+				_, _ = syscall.Wait4(p.pid, nil, syscall.WNOHANG, nil) // it may have been collected
+			}
+		}
+		keepers.Unlock()
+		select {
+		case <-ctx.Done():
+			return
+		case <-exits:
+		}
+	}
+}
+
 // executable returns the path of this executable. It prefers a path that still works after an upgrade has replaced the
 // file.
 func executable() string {
@@ -134,7 +165,7 @@ func executable() string {
 // Pid returns the id of the program's first process, which is also that of its process group.
 func (p *Program) Pid() int { return int(p.pid.Load()) }
 
-// Signal sends a signal to the program's process group.
+// Signal sends a signal to the program: see keeper.signal.
 func (p *Program) Signal(s syscall.Signal) { p.send(signalRequest{Signal: s}) }
 
 // Reload sends a signal to the program's first process. Its children may have no handler for it.

@@ -14,14 +14,21 @@ type Spec struct {
 	Args, Environ []string
 	// StopSignal asks the program to stop, if the keeper does so on its own.
 	StopSignal syscall.Signal
-	// DrainTimeout is how long the other processes may take to stop after the main process has exited cleanly.
+	// DrainTimeout is how long the other processes may take to stop after the first process has exited cleanly.
 	DrainTimeout time.Duration
+	// LimitsLeftovers applies DrainTimeout during a stop too, for an agent that sets no deadline of its own.
+	LimitsLeftovers bool
 	// AfterAgent is how long the program may take to stop after the agent has died. A negative value means for ever.
 	AfterAgent time.Duration
 	// AfterKeeper is the signal that the program's process group gets if the keeper is killed.
 	AfterKeeper syscall.Signal
 	// Recycle starts the program again whenever it exits with 0 by itself.
 	Recycle bool
+	// ThroughShells sends a signal also to the children of each shell that gets it, because a shell runs its trap only
+	// after its foreground child has ended.
+	ThroughShells bool
+	// Job leaves daemons alone, and all other processes too if the first one ends by itself.
+	Job bool
 	// KeepStderr makes Exit include the tail of the program's standard error.
 	KeepStderr bool
 }
@@ -38,9 +45,9 @@ type Exit struct {
 // signalRequest is a message from the agent that asks the keeper to send a signal.
 type signalRequest struct {
 	Signal syscall.Signal
-	// Stop is true if the signal asks the whole program to stop. Otherwise only its process group gets the signal.
+	// Stop is true if the signal asks the whole program to stop, including the processes that it leaves behind.
 	Stop bool
-	// FirstOnly sends the signal only to the program's main process.
+	// FirstOnly sends the signal only to the program's first process, even with Spec.ThroughShells.
 	FirstOnly bool
 }
 

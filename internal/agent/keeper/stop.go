@@ -1,7 +1,6 @@
 package keeper
 
 import (
-	"os"
 	"syscall"
 	"time"
 )
@@ -25,7 +24,7 @@ func (k *keeper) handleSignalRequest(o signalRequest) {
 	case o.FirstOnly && k.exit == nil:
 		_ = syscall.Kill(k.pid, o.Signal) // it may have ended
 	case o.Signal != 0 && !o.FirstOnly:
-		_ = syscall.Kill(-k.pid, o.Signal) // the group may be empty
+		k.signal(o.Signal)
 	}
 	if o.Stop {
 		k.stopRequested = true
@@ -50,7 +49,7 @@ func (k *keeper) sendDueSignals(now time.Time) {
 	}
 	if isDue(k.killAt, time.Now()) { // repeatedly, because a process may have forked meanwhile
 		_ = syscall.Kill(-k.pid, syscall.SIGKILL) // the group may be empty
-		for _, p := range descendants() {
+		for _, p := range k.processes() {
 			_ = syscall.Kill(p.pid, syscall.SIGKILL) // it may have ended
 		}
 	}
@@ -64,31 +63,3 @@ func (k *keeper) leftoverGracePeriod() time.Duration {
 	}
 	return min(stopTimeoutAfterCrash, k.spec.DrainTimeout)
 }
-
-// askToStop signals the program's process group, and the groups of orphaned descendants. A process in another group is
-// left to its parent while that lives. Parents such as dumb-init forward the signal, and many programs take a second
-// one for "stop now".
-func (k *keeper) askToStop(s syscall.Signal) {
-	k.sent = s
-	k.reached = map[int]bool{k.pid: true}
-	_ = syscall.Kill(-k.pid, s) // the group may be empty
-	k.signalAdopted()
-}
-
-func (k *keeper) signalAdopted() {
-	if k.sent == 0 {
-		return
-	}
-	k.searchedAt = time.Now()
-	agent, _ := syscall.Getpgid(os.Getppid())
-	for _, p := range descendants() {
-		if p.parent == os.Getpid() && !k.reached[p.group] && p.group != agent {
-			k.reached[p.group] = true
-			_ = syscall.Kill(-p.group, k.sent) // it may have ended
-		}
-	}
-}
-
-// process is a descendant of this process. top is this process's direct child that it descends from, which may be the
-// process itself.
-type process struct{ pid, parent, group, top int }

@@ -3,6 +3,10 @@ package keeper
 import (
 	"cmp"
 	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
 	"syscall"
 
 	"github.com/prometheus/procfs"
@@ -36,6 +40,13 @@ func (f *deadMansSwitch) arm(group int, s syscall.Signal) {
 // hasSurvivors always returns false on Linux, because a subreaper without children has no descendants.
 func hasSurvivors(int) bool { return false }
 
+// IsShell reports whether a process runs a shell. It reads the executable, because a script has its own name.
+func IsShell(pid int) bool {
+	path, _ := os.Readlink("/proc/" + strconv.Itoa(pid) + "/exe") // it fails for another user's process
+	name := filepath.Base(strings.TrimSuffix(path, " (deleted)"))
+	return slices.Contains([]string{"sh", "ash", "bash", "busybox", "dash", "ksh", "ksh93", "mksh", "zsh"}, name)
+}
+
 // descendants returns this process's descendants, parents before their children.
 func descendants() (found []process) {
 	self, err := procfs.Self()
@@ -51,7 +62,10 @@ func descendants() (found []process) {
 	}
 	add := func(parent, top int) {
 		for _, p := range children[parent] {
-			found = append(found, process{pid: p.PID, parent: parent, group: p.PGRP, top: cmp.Or(top, p.PID)})
+			found = append(found, process{
+				pid: p.PID, parent: parent, group: p.PGRP, session: p.Session, top: cmp.Or(top, p.PID),
+				ended: p.State == "Z",
+			})
 		}
 		delete(children, parent) // a reused pid must not create a cycle
 	}

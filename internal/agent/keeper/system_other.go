@@ -14,3 +14,6 @@ func (deadMansSwitch) arm(int, syscall.Signal) {}
 func hasSurvivors(group int) bool { return syscall.Kill(-group, 0) == nil }
 
 func descendants() []process { return nil }
+
+// IsShell is false, because only Linux tells.
+func IsShell(int) bool { return false }

@@ -1618,6 +1618,7 @@ type HeartbeatRequest struct {
 
 	// Pending The subscriptions that the worker is starting or stopping. If a draining worker sends both lists, even empty
 	// ones, claims on all other subscriptions become ready. Without `pending`, they wait for the end of the drain.
+	// After such a heartbeat, the drain also ends if the worker's heartbeats stop for the heartbeat timeout.
 	// The two lists share the limits of `subscriptions`.
 	Pending *[]string `json:"pending,omitempty"`
 

@@ -57,6 +57,9 @@ func (t *Problem) describeStuckOrOverdue(s *state.State, now time.Time, group st
 	for _, a := range s.PeerAlarms.NewestRaised(group, t.Event, 1) {
 		age := spelling.Age(now.Sub(a.Since))
 		t.Cause = shortName(a.InstanceID) + " has work in flight, and has made no progress for " + age
+		if p := s.Peers.LookUp(group, a.InstanceID); p != nil && p.Drain != nil {
+			t.Cause = shortName(a.InstanceID) + " is still stopping, and has made no progress for " + age
+		}
 		if t.Event == model.EventSubscriptionOverdue {
 			t.Cause = shortName(a.InstanceID) + " still reports work, " + age + " after its drain's deadline"
 		}

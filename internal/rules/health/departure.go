@@ -34,7 +34,7 @@ func departureOf(p *state.Peer, sub string) (_ departure, found bool) {
 	}
 	d := departure{OrphanRef: p.RefTo(p.Episode.Find(sub))}
 	d.at = d.StoppedAt()
-	if p.TimedOut() && !d.Dropped && !p.LastSeen.IsZero() {
+	if (p.TimedOut() || p.Vanished()) && !d.Dropped && !p.LastSeen.IsZero() {
 		d.at = cmp.Or(p.SilentSince, p.LastSeen)
 		d.mayBeEarlier = !p.SilentSince.IsZero()
 	}
@@ -91,7 +91,8 @@ func (d *departure) lostTogether(s *state.State, limit int) (others []departure)
 // hasFinished reports whether the worker has done its work and left, as a job or a scale-down does.
 func (d *departure) hasFinished() bool {
 	p := d.Peer
-	return !d.Dropped && p.Drain != nil && p.Drain.Intent == model.IntentGraceful && p.WorkFinished && !p.TimedOut()
+	return !d.Dropped && p.Drain != nil && p.Drain.Intent == model.IntentGraceful && p.WorkFinished &&
+		!p.TimedOut() && !p.Vanished()
 }
 
 // verbPhrase says how the worker has left, such as "went stale".
@@ -103,6 +104,8 @@ func (d *departure) verbPhrase() string {
 		return "dropped its work"
 	case p.TimedOut():
 		return model.Stale.Verb()
+	case p.Vanished():
+		return "vanished in its drain"
 	case p.AnnouncedFailure():
 		return model.Crashed.Verb()
 	case p.Drain != nil && p.Drain.Intent == model.IntentPreemption:
@@ -181,6 +184,9 @@ func (t *Problem) describeMissingWorkers(s *state.State, now time.Time, group st
 	}
 	if !slices.ContainsFunc(all, func(d departure) bool { return !d.Dropped || d.Peer.Gone() }) {
 		t.Advice = "Find out why a running worker has given up this work; it may have lost its broker."
+	}
+	if all[0].Peer.Vanished() {
+		t.Advice += " Check whether the supervisor's deadline is long enough for a stop."
 	}
 	switch {
 	case t.Event == model.EventSubscriptionUnserved:

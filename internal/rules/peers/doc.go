@@ -24,7 +24,7 @@
 //	terminated   (same)       a final or late notification of the same process is merged   none
 //	draining     healthy      an operator cancels the drain                                peer.recovered
 //	draining     terminated   the deadline passes, or the peer reports that no work is     peer.terminated
-//	                          left, or a peer that sends can_serve times out
+//	                          left, or it times out after can_serve or pending
 //	draining     healthy      another process sends a heartbeat under the same id          peer.rejoined
 //	terminated   healthy      a new process appears, or the old one keeps running          peer.rejoined
 //	any          (no record)  an operator, the retention time or a limit removes the peer  peer.removed

@@ -158,7 +158,7 @@ func (r Rules) ExpirePeer(d *state.Draft, name string, since time.Time) {
 			p.SilentSince = began
 		}
 		r.markDeparted(d, &p, model.StatusStale, model.EventPeerStale)
-	case old.Status == model.StatusDraining && old.Placed():
+	case old.Status == model.StatusDraining && old.HasTimeout():
 		p := *old
 		p.LastSeen = model.Later(p.LastSeen, since.UTC())
 		p.WorkFinished = true

@@ -73,6 +73,7 @@ func endRuns(
 		set.EndedAt = d.Now
 	case end.How == state.EndedInOrder:
 		set.End = model.RunDrained
+		set.Vanished = p.Vanished()
 		set.EndedAt = endOfDrain(d, old, p)
 	case end.How == state.Crashed && (old.AnnouncedFailure() || p.AnnouncedFailure()):
 		set.End = model.RunCrashed
@@ -110,6 +111,8 @@ func endOfDrain(d *state.Draft, old, p *state.Peer) time.Time {
 		return p.Drain.FinishedAt
 	case p.Drain != nil && !p.Drain.StoppedAt.IsZero():
 		return p.Drain.StoppedAt
+	case p.Vanished():
+		return d.LastHeard(p)
 	case p.Drain != nil && p.WorkFinished:
 		return model.Later(p.Since, d.LastHeard(p))
 	case old.Drain != nil:

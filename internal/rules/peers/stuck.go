@@ -1,6 +1,7 @@
 package peers
 
 import (
+	"slices"
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
@@ -11,7 +12,7 @@ import (
 // without progress.
 func MarkStuck(d *state.Draft, name string, progress, inFlight int64, since time.Time) {
 	old := d.Peers.Get(name)
-	if old == nil || old.Stuck != nil ||
+	if old == nil || old.Stuck != nil || holdsNothingUp(d, old) ||
 		old.Status != model.StatusHealthy && old.Status != model.StatusDraining {
 		return
 	}
@@ -24,9 +25,18 @@ func MarkStuck(d *state.Draft, name string, progress, inFlight int64, since time
 	})
 }
 
+// holdsNothingUp reports whether a watched worker is draining, and healthy workers report all of its work. Its last
+// task may then take as long as its deadline allows.
+func holdsNothingUp(d *state.Draft, p *state.Peer) bool {
+	lacksWorker := func(sub string) bool { return !d.Peers.Served(p.Group, sub, p.Name()) }
+	return p.IsWatched() && p.Status == model.StatusDraining && len(p.Serves) > 0 &&
+		!slices.ContainsFunc(p.Serves, lacksWorker)
+}
+
 // isStillStuck reports whether a stuck peer's heartbeat shows no progress, and its team has not raised stuck_after.
 func (r Rules) isStillStuck(d *state.Draft, p *state.Peer, hb *model.Heartbeat) bool {
-	if p.Stuck == nil || !hb.HasProgress || hb.InFlightCount <= 0 || hb.Progress != p.Stuck.Progress {
+	if p.Stuck == nil || !hb.HasProgress || hb.InFlightCount <= 0 || hb.Progress != p.Stuck.Progress ||
+		holdsNothingUp(d, p) {
 		return false
 	}
 	after := r.Settings(d, p.Group).StuckAfter

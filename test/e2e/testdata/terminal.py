@@ -29,6 +29,13 @@ program = "sh -c 'echo up$((2+1)); read word; echo got $word'"
 ask(f"""sh -c '"$@"; read word; echo then $word' - {agent} -- {program}""", "up3")
 ask("one", "got one")
 ask("two", "then two")
+# Ctrl-C reaches the program and its foreground child, as it does without the agent.
+script = """bash -c 'trap "echo trapped; exit 5" INT; sh -c "echo up$((4+1)); exec sleep 60"'"""
+for prefix in "", f"{agent} --":
+    ask(f"{prefix} {script}", "up5")
+    os.write(terminal, b"\x03")
+    ask("", "trapped")
+    ask("echo code $?", "code 5")
 # Without a controlling terminal, the program starts all the same.
 detach = f"'{sys.executable}' -c 'import subprocess, sys; subprocess.run(sys.argv[1:], start_new_session=True)'"
 ask(f"{detach} {agent} -- sh -c 'echo up$((3+1))'", "up4")

@@ -27,8 +27,8 @@ MAX_REFUSALS = 16 << 10
 # A poison message that arrives long after a rollout must not take all workers out of service.
 READY_FOR_GOOD = 600
 
-# The last worker leaves time for its last messages before the SIGKILL that Docker sends after 10 s.
-LAST_WORKER_STOP = 7.0
+# A leaving worker keeps time for its last messages before the SIGKILL that Docker sends after 10 s.
+STOP_LIMIT = 7.0
 # The least time for which the last checkpoints are tried.
 LAST_SAVE = 2.0
 # A step has STEP_GRACE. If the drain is longer than USUAL_DRAIN, it has all of that but AFTER_LAST_STEP.
@@ -169,7 +169,7 @@ class Placed(Member):
 
     def _saves_until(self) -> float:
         since = clock() if self.leaving_since is None else self.leaving_since
-        patience = USUAL_DRAIN if self._has_long_drain() else LAST_WORKER_STOP
+        patience = USUAL_DRAIN if self._has_long_drain() else STOP_LIMIT
         silent = max(since, self._outbox.receipt_at) + patience  # a busy service needs many requests
         return max(self._last_ended + LAST_SAVE, min(since + self.drain_seconds, silent))
 
@@ -198,12 +198,12 @@ class Placed(Member):
                 self._follow_at = now
         if self.leaving_since is not None and not self._closed:
             # The service takes each name off the list when another worker has room.
-            half = self.leaving_since + self.drain_seconds / 2
-            self._closed = now >= half or self.failures > 1 or self.announcement_failed
-            deadlines.append(half)
+            until = self.leaving_since + self._wait_for_successors()
+            self._closed = now >= until or self.failures > 1 or self.announcement_failed
+            deadlines.append(until)
             unexpected = self._listed and not self._settings.staged  # a staged successor is loading
             if now >= self.leaving_since + 1 and unexpected and not self._warned:
-                log.warning("no other worker has room; serving for at most %.0f s more", half - now)
+                log.warning("no other worker has room; serving for at most %.0f s more", until - now)
                 self._warned = True
         if now >= self._follow_at or self.leaving_since is not None:
             self._follow(now)
@@ -281,6 +281,9 @@ class Placed(Member):
     def _has_long_drain(self) -> bool:
         return self.drain_seconds > USUAL_DRAIN
 
+    def _wait_for_successors(self) -> float:
+        return min(self.drain_seconds / 2, math.inf if self._has_long_drain() else STOP_LIMIT)
+
     def _end_of_grace(self, share: Share, order: Json, now: float) -> tuple[float, str]:
         """Return until when a handler may go on, and which setting says so."""
         if self._settings.grace is not None or not share._loop:
@@ -303,8 +306,8 @@ class Placed(Member):
         ends = [self._end_of_grace(share, order, now)]
         if self.leaving_since is not None:
             ends.append((self.leaving_since + self.drain_seconds, f"the drain of {self.drain_seconds:g} s"))
-            if order.get("last") and not self._has_long_drain():
-                ends.append((self.leaving_since + LAST_WORKER_STOP, f"the last worker's {LAST_WORKER_STOP:g} s"))
+            if not self._has_long_drain():
+                ends.append((self.leaving_since + STOP_LIMIT, f"the stop limit of {STOP_LIMIT:g} s"))
         return min(ends)
 
     def _ask_to_stop(self, run: _Running, now: float) -> None:

@@ -49,7 +49,7 @@ def run(
     labels: shown on the dashboard. Set "version" to something that changes with each rollout.
     capacity: the most subscriptions that this process takes. The service's --max-subscriptions limits it.
     drain: seconds from the signal until the work should have stopped. While the other processes have no room, the
-        work goes on for half of them, or until a second signal.
+        work goes on for half of them, or until a second signal. With 30 or less, handlers get at most 7 seconds.
     token: the bearer token. Default: COORDSVC_TOKEN.
     token_file: a file with the token. It is read for each request, so it may be replaced.
     ca_file: PEM certificates for https. Default: COORDSVC_TLS_CA_FILE, else the system's.

@@ -4,8 +4,8 @@ package io.github.coordsvc.client;
  * Decides how long a handler may go on after an order to stop. grace is negative unless it was set.
  */
 record Graces(double grace, Departure departure, Outbox outbox) {
-  /** The last worker leaves time for its last messages before Docker's SIGKILL after 10 s. */
-  private static final double LAST_WORKER_STOP = 7;
+  /** A leaving worker keeps time for its last messages before Docker's SIGKILL after 10 s. */
+  private static final double STOP_LIMIT = 7;
 
   /** A step has this. Of a drain above USUAL_DRAIN, it has all but AFTER_LAST_STEP. */
   private static final double STEP_GRACE = 10;
@@ -18,10 +18,16 @@ record Graces(double grace, Departure departure, Outbox outbox) {
         grace >= 0 || share.steps == null
             ? Deadline.after(now, Math.max(grace, 0), "its grace of")
             : ofStep(order, now);
-    if (order.is("last") && !hasLongDrain()) {
-      end = end.orEarlier(Deadline.after(departure.since(), LAST_WORKER_STOP, "the last worker's"));
+    if (!hasLongDrain()) {
+      end = end.orEarlier(Deadline.after(departure.since(), STOP_LIMIT, "the stop limit of"));
     }
     return end.orEarlier(drainFrom(departure.since()));
+  }
+
+  /** A leaving worker goes on serving until then, if no successor has room. */
+  double awaitsSuccessorsUntil() {
+    double half = departure.length / 2;
+    return departure.since() + (hasLongDrain() ? half : Math.min(half, STOP_LIMIT));
   }
 
   private Deadline drainFrom(double start) {
@@ -30,7 +36,7 @@ record Graces(double grace, Departure departure, Outbox outbox) {
 
   /** A leaving worker waits while receipts arrive, because a busy service needs many requests. */
   double savesUntil() {
-    double patience = hasLongDrain() ? USUAL_DRAIN : LAST_WORKER_STOP;
+    double patience = hasLongDrain() ? USUAL_DRAIN : STOP_LIMIT;
     double silent = Math.max(departure.since(), outbox.receiptAt) + patience;
     return Math.min(departure.since() + departure.length, silent);
   }

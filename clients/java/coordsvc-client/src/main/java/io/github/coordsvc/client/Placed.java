@@ -264,24 +264,24 @@ final class Placed implements Work {
 
   /**
    * During a drain, the service takes each name off the list when another worker has room. The rest
-   * stops after half of the drain, or when the service cannot be reached.
+   * stops when that wait is over, or when the service cannot be reached.
    */
   private double closeIfDue(double now) {
     Departure departure = member.departure;
     if (!departure.hasBegun() || closing) {
       return Time.NEVER;
     }
-    double half = departure.since() + departure.length / 2;
-    closing = now >= half || member.heartbeats.areFailing() || departure.announcementFailed();
+    double until = graces.awaitsSuccessorsUntil();
+    closing = now >= until || member.heartbeats.areFailing() || departure.announcementFailed();
     boolean unexpected = !listed.isEmpty() && !staged; // a staged successor is loading
     if (now >= departure.since() + 1 && unexpected && !closing && !warnedOfRoom) {
       Background.warn(
           "no other worker has room; serving for at most "
-              + (int) Math.ceil(half - now)
+              + (int) Math.ceil(until - now)
               + " s more");
       warnedOfRoom = true;
     }
-    return half;
+    return until;
   }
 
   /** Gives a preparing handler its token, or returns false if the handler must stop. */
