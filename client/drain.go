@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"io/fs"
 	"log/slog"
 	"net/http"
 	"slices"
@@ -152,12 +153,14 @@ func (w *Worker) announce(ctx context.Context, began time.Time, workEnded <-chan
 	}
 }
 
-// givesUpAfter reports whether a job that has ended cannot deliver its result, because its token is refused.
+// givesUpAfter reports whether a job that has ended cannot deliver its result, because its token is refused or
+// cannot be read.
 func (w *Worker) givesUpAfter(err error) (givesUp bool) {
 	r := refusalOf(err)
 	w.withLock(func(s *state) { givesUp = s.workEnded })
-	return givesUp && w.opts.NextRunWithin > 0 && r != nil &&
-		(r.Status == http.StatusUnauthorized || r.Status == http.StatusForbidden)
+	_, unreadable := errors.AsType[*fs.PathError](err)
+	denied := r != nil && (r.Status == http.StatusUnauthorized || r.Status == http.StatusForbidden)
+	return givesUp && w.opts.NextRunWithin > 0 && (denied || unreadable)
 }
 
 // beatInDrain sends a heartbeat right after the announcement. Only such a heartbeat hands work over, and only after one
@@ -244,7 +247,8 @@ func (w *Worker) sendFinalNotification(life context.Context) {
 	w.mu.Unlock()
 	switch {
 	case acknowledged == nil:
-		w.opts.Logger.Warn("final notification not sent: no server answered", "instance_id", w.InstanceID())
+		w.opts.Logger.Warn("final notification not sent: no server has accepted the shutdown",
+			"instance_id", w.InstanceID())
 		return
 	case acknowledged.ended:
 		return

@@ -263,13 +263,14 @@ func TestDrain_APatientDrainAnnouncesAnHourAndReportsWorkAtOnce(t *testing.T) {
 		end()
 		<-w.Done()
 		assert.EqualValues(t, 3600, n.to("/v1/shutdowns")[0].body["drain_timeout_seconds"])
-		assert.Subset(t, n.beats()[1].body, object{"pending": []any{"invoices"}, "in_flight_count": 1.0, "progress": 0.0})
+		assert.Subset(t, n.beats()[1].body,
+			object{"pending": []any{"invoices"}, "in_flight_count": 1.0, "progress": 0.0})
 	})
 }
 
 func TestDrain_AJobRetriesItsResultOnlyUntilTheNextRunIsNear(t *testing.T) {
 	refusing := func(request) (int, any) {
-		return http.StatusUnauthorized, object{"type": "urn:coordsvc:problem:unauthorized", "title": "No", "status": 401}
+		return http.StatusUnauthorized, object{"type": "urn:coordsvc:problem:unauthorized", "status": 401}
 	}
 	for name, c := range map[string]struct {
 		service      func(request) (int, any)

@@ -96,8 +96,8 @@ type Options struct {
 	RequestTimeout time.Duration
 	// DrainTimeout is the drain window that is announced when ctx ends or an operator asks for a drain.
 	DrainTimeout time.Duration
-	// PatientDrain is for work whose supervisor has the deadline. The worker then announces an hour instead, and reports
-	// its drain as work in flight, so that it counts as stuck if it makes no progress.
+	// PatientDrain is for work whose supervisor has the deadline. The worker then announces an hour instead, and
+	// reports its drain as work in flight, so that it counts as stuck if it makes no progress.
 	PatientDrain bool
 	// FarewellTimeout is for how long the last message is tried once the work has ended. By default that is until 8 s
 	// after the drain began, and at least 1 s; or DefaultFarewellTimeout, if the work has ended without a drain.

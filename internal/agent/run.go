@@ -167,9 +167,11 @@ func (a *agent) supervise(ctx context.Context) {
 				a.recalled = true
 				announced = a.handleSignal(syscall.SIGTERM)
 			}
-		case <-lost: // the work must not go on beside its new owner, so the agent's patience ends
+		case <-lost:
 			lost = nil
-			if a.opts.Worker.PatientDrain {
+			// No supervisor has a deadline for this stop. One that has begun already may finish its last task, as when
+			// a deploy starts the successor under the same id.
+			if a.opts.Worker.PatientDrain && a.leaving == nil {
 				a.killed.Reset(a.opts.Worker.DrainTimeout)
 			}
 		case n := <-a.preemptions:

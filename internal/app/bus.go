@@ -39,7 +39,7 @@ func newBus(o *Options, tracer trace.Tracer, admit bus.Admit, log *slog.Logger) 
 	options := bus.Options{
 		URL: o.Bus.effectiveURL(), TLS: o.Bus.TLS, Prefix: o.Bus.Prefix,
 		Bindings: slices.Concat(o.Bus.Bindings, o.AMQPBindings),
-		Cluster: o.Cluster, Identity: o.Identity, Logger: log, Tracer: tracer, Admit: admit,
+		Cluster:  o.Cluster, Identity: o.Identity, Logger: log, Tracer: tracer, Admit: admit,
 		HeartbeatTimeout: config.LongestTimeout(), BacklogAfter: shortest / 3,
 		// Keep the delay well below the heartbeat timeout, so that all replicas reconnect before their workers would
 		// time out.

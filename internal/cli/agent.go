@@ -142,7 +142,8 @@ func (f *agentFlags) run(cmd *cobra.Command, s *streams, args []string) error {
 	// A program whose subscriptions are fixed cannot give one up, so it would run that work beside the new owner. But
 	// the runs of a job are no rivals.
 	if !cmd.Flags().Changed("stop-on-lost") && !o.StopOnLost {
-		o.StopOnLost = len(o.Worker.Subscriptions) > 0 && o.StateFile+o.StateCommand == "" && o.Worker.NextRunWithin == 0
+		o.StopOnLost = len(o.Worker.Subscriptions) > 0 && o.StateFile+o.StateCommand == "" &&
+			o.Worker.NextRunWithin == 0
 	}
 	// Keep the agent's heap small, so that it leaves memory to the program.
 	debug.SetGCPercent(25)

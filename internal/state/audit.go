@@ -65,7 +65,7 @@ type Audit struct {
 }
 
 func newAudit() Audit {
-	t := Audit{Table: newTable[AuditRecord](extensionPrefix + "audit", timesStay)}
+	t := Audit{Table: newTable[AuditRecord](extensionPrefix+"audit", timesStay)}
 	encryptIf(&t.Table, func(r *AuditRecord) bool { // changes of webhooks have their URLs
 		return r.Group == "" || slices.ContainsFunc(r.Changes, func(c model.Change) bool { return c.Kind == "webhook" })
 	})

@@ -26,7 +26,7 @@ type Credential struct {
 type Credentials struct{ Table[*Credential] }
 
 func newCredentials() Credentials {
-	return Credentials{newTable[Credential](extensionPrefix + "credential", timesStay)}
+	return Credentials{newTable[Credential](extensionPrefix+"credential", timesStay)}
 }
 
 // PutCredential writes an entry. If c is nil, it deletes the record.

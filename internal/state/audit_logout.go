@@ -19,7 +19,9 @@ type Logout struct {
 // LogoutLog is the table of logouts, keyed by the principal's name.
 type LogoutLog struct{ Table[*Logouts] }
 
-func newLogoutLog() LogoutLog { return LogoutLog{newTable[Logouts](extensionPrefix + "logouts", timesStay)} }
+func newLogoutLog() LogoutLog {
+	return LogoutLog{newTable[Logouts](extensionPrefix+"logouts", timesStay)}
+}
 
 // Has reports whether a session was logged out.
 func (t *LogoutLog) Has(principal string, s Logout) bool {

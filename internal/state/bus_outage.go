@@ -21,7 +21,7 @@ type BusAlarm struct {
 type BusAlarms struct{ Table[*BusAlarm] }
 
 func newBusAlarms() BusAlarms {
-	return BusAlarms{newTable[BusAlarm](extensionPrefix + "bus-trouble", timesMove)}
+	return BusAlarms{newTable[BusAlarm](extensionPrefix+"bus-trouble", timesMove)}
 }
 
 // Current returns the record, or nil.
@@ -36,7 +36,7 @@ type BusOutages struct{ Table[*BusOutage] }
 const busOutageName = "current"
 
 func newBusOutages() BusOutages {
-	return BusOutages{newTable[BusOutage](extensionPrefix + "bus-outage", timesMove)}
+	return BusOutages{newTable[BusOutage](extensionPrefix+"bus-outage", timesMove)}
 }
 
 // Current returns the outage, or nil.

@@ -16,7 +16,7 @@ type JournalCuts struct{ Table[*JournalCut] }
 const journalCutName = "cut"
 
 func newJournalCuts() JournalCuts {
-	return JournalCuts{newTable[JournalCut](extensionPrefix + "journal", timesStay)}
+	return JournalCuts{newTable[JournalCut](extensionPrefix+"journal", timesStay)}
 }
 
 func (t *JournalCuts) newest() uint64 {

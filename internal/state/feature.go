@@ -52,7 +52,7 @@ type FeatureLog struct{ Table[*FeaturesInUse] }
 const featuresName = "in-use"
 
 func newFeatureLog() FeatureLog {
-	return FeatureLog{newTable[FeaturesInUse](extensionPrefix + "features", timesStay)}
+	return FeatureLog{newTable[FeaturesInUse](extensionPrefix+"features", timesStay)}
 }
 
 // Stored returns the features that the most recent leader found in use.

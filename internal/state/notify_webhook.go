@@ -173,6 +173,8 @@ type Delivery struct {
 	Reminder bool `json:"reminder,omitempty"`
 	// CatchesUp is true if the delivery tells a new or changed webhook about an alarm that it has missed.
 	CatchesUp bool `json:"catches_up,omitempty"`
+	// ToNewReceiver is true if the webhook's last message about the open alarm went to another receiver.
+	ToNewReceiver bool `json:"to_new_receiver,omitempty"`
 	// Degraded is true if the message said that the group still worked in part. Escalated is true while the second
 	// PagerDuty incident, for a group that has gone down since, may be open.
 	Degraded  bool `json:"degraded,omitempty"`

@@ -55,7 +55,7 @@ type PeerAlarms struct {
 }
 
 func newPeerAlarms() PeerAlarms {
-	t := PeerAlarms{Table: newTable[PeerAlarm](extensionPrefix + "peer-alarm", timesMove)}
+	t := PeerAlarms{Table: newTable[PeerAlarm](extensionPrefix+"peer-alarm", timesMove)}
 	t.byDue = addIndex(&t.Table, func(a *PeerAlarm, keys *table.Keys) {
 		if !a.Due.IsZero() {
 			keys.Add(timeKey(a.Due))

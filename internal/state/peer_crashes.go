@@ -169,7 +169,7 @@ type CrashStreaks struct {
 }
 
 func newCrashStreaks() CrashStreaks {
-	t := CrashStreaks{Table: newTable[CrashStreak](extensionPrefix + "crashes", timesMove)}
+	t := CrashStreaks{Table: newTable[CrashStreak](extensionPrefix+"crashes", timesMove)}
 	t.byDue = addIndex(&t.Table, func(c *CrashStreak, keys *table.Keys) {
 		if !c.Due.IsZero() {
 			keys.Add(timeKey(c.Due))

@@ -102,7 +102,7 @@ type Jobs struct {
 }
 
 func newJobs() Jobs {
-	t := Jobs{Table: newTable[Job](extensionPrefix + "job", timesMove)}
+	t := Jobs{Table: newTable[Job](extensionPrefix+"job", timesMove)}
 	t.all = addIndex(&t.Table, func(_ *Job, keys *table.Keys) { keys.Add() })
 	t.byDue = addIndex(&t.Table, func(j *Job, keys *table.Keys) {
 		if !j.Due.IsZero() {

@@ -32,7 +32,7 @@ type Refusals struct {
 }
 
 func newRefusals() Refusals {
-	t := Refusals{Table: newTable[RefusedMessage](extensionPrefix + "refusal", timesMove)}
+	t := Refusals{Table: newTable[RefusedMessage](extensionPrefix+"refusal", timesMove)}
 	t.byEnd = addIndex(&t.Table, func(r *RefusedMessage, keys *table.Keys) { keys.Add(timeKey(r.Until)) })
 	t.byMessage = addIndex(&t.Table, func(r *RefusedMessage, keys *table.Keys) {
 		keys.Add(r.Group, string(r.Message), descending(unixNano(r.At)))

@@ -35,7 +35,7 @@ type Staffings struct {
 }
 
 func newStaffings() Staffings {
-	t := Staffings{Table: newTable[Staffing](extensionPrefix + "staffing", timesMove)}
+	t := Staffings{Table: newTable[Staffing](extensionPrefix+"staffing", timesMove)}
 	t.byDue = addIndex(&t.Table, func(r *Staffing, keys *table.Keys) {
 		if !r.Due.IsZero() {
 			keys.Add(timeKey(r.Due))

@@ -37,7 +37,7 @@ type Stalls struct {
 }
 
 func newStalls() Stalls {
-	t := Stalls{Table: newTable[Stall](extensionPrefix + "stall", timesMove)}
+	t := Stalls{Table: newTable[Stall](extensionPrefix+"stall", timesMove)}
 	t.counts = addTally(&t.Table, func(s *Stall, keys *table.Keys) {
 		keys.Count(1, s.Group, s.Subscription)
 	})

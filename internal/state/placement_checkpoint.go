@@ -34,7 +34,7 @@ type Checkpoints struct {
 }
 
 func newCheckpoints() Checkpoints {
-	t := Checkpoints{Table: newTable[Checkpoint](extensionPrefix + "checkpoint", timesMove)}
+	t := Checkpoints{Table: newTable[Checkpoint](extensionPrefix+"checkpoint", timesMove)}
 	t.byName = addIndex(&t.Table, func(_ *Checkpoint, keys *table.Keys) { keys.Add() })
 	t.byLateness = addIndex(&t.Table, (*Checkpoint).latenessKeys)
 	return t

@@ -37,7 +37,7 @@ type CheckpointAlarms struct {
 }
 
 func newCheckpointAlarms() CheckpointAlarms {
-	t := CheckpointAlarms{Table: newTable[CheckpointAlarm](extensionPrefix + "checkpoint-alarm", timesMove)}
+	t := CheckpointAlarms{Table: newTable[CheckpointAlarm](extensionPrefix+"checkpoint-alarm", timesMove)}
 	t.byDue = addIndex(&t.Table, func(a *CheckpointAlarm, keys *table.Keys) {
 		if !a.Due.IsZero() {
 			keys.Add(timeKey(a.Due))

@@ -49,7 +49,7 @@ type Fleets struct {
 }
 
 func newFleets() Fleets {
-	t := Fleets{Table: newTable[Fleet](extensionPrefix + "fleet", timesMove)}
+	t := Fleets{Table: newTable[Fleet](extensionPrefix+"fleet", timesMove)}
 	t.byDue = addIndex(&t.Table, func(f *Fleet, keys *table.Keys) {
 		if !f.Due.IsZero() {
 			keys.Add(timeKey(f.Due))

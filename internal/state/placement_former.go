@@ -55,7 +55,7 @@ type FormerCheckpoints struct {
 }
 
 func newFormerCheckpoints(family string) FormerCheckpoints {
-	t := FormerCheckpoints{Table: newTable[FormerCheckpoint](extensionPrefix + family, timesStay)}
+	t := FormerCheckpoints{Table: newTable[FormerCheckpoint](extensionPrefix+family, timesStay)}
 	t.byName = addIndex(&t.Table, func(_ *FormerCheckpoint, keys *table.Keys) { keys.Add() })
 	t.byAge = addIndex(&t.Table, func(f *FormerCheckpoint, keys *table.Keys) { keys.Add(timeKey(f.LostAt)) })
 	t.byAgeInGroup = addIndex(

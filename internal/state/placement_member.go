@@ -23,7 +23,7 @@ type Members struct {
 }
 
 func newMembers() Members {
-	t := Members{Table: newTable[Member](extensionPrefix + "member", timesStay)}
+	t := Members{Table: newTable[Member](extensionPrefix+"member", timesStay)}
 	t.byName = addIndex(&t.Table, func(_ *Member, keys *table.Keys) { keys.Add() })
 	return t
 }

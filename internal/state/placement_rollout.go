@@ -130,7 +130,7 @@ type Rollouts struct {
 }
 
 func newRollouts(family string) Rollouts {
-	t := Rollouts{Table: newTable[Rollout](extensionPrefix + family, timesMove)}
+	t := Rollouts{Table: newTable[Rollout](extensionPrefix+family, timesMove)}
 	t.current = addIndex(&t.Table, func(r *Rollout, keys *table.Keys) {
 		if r.End == "" {
 			keys.Add()

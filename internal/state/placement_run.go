@@ -125,7 +125,7 @@ type Runs struct {
 const RunsKept = 20
 
 func newRuns() Runs {
-	t := Runs{Table: newTable[EntryRuns](extensionPrefix + "runs", timesStay)}
+	t := Runs{Table: newTable[EntryRuns](extensionPrefix+"runs", timesStay)}
 	t.bySubscription = addIndex(&t.Table, func(r *EntryRuns, keys *table.Keys) {
 		for i := range r.Runs {
 			run := &r.Runs[i]

@@ -36,7 +36,7 @@ const (
 )
 
 func newPlacements() Placements {
-	t := Placements{Table: newTable[Placement](extensionPrefix + "placement", timesMove)}
+	t := Placements{Table: newTable[Placement](extensionPrefix+"placement", timesMove)}
 	table.EnableHashLookup(&t.Rows)
 	t.byOwner = addIndex(&t.Table, func(x *Placement, keys *table.Keys) {
 		if x.Owned() {

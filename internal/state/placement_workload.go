@@ -30,7 +30,7 @@ type namesTable[R any] struct {
 }
 
 func newNamesTable[R any](family string, of func(*R) (group string, patterns []string)) namesTable[R] {
-	t := namesTable[R]{Table: newTable[R](extensionPrefix + family, timesStay)}
+	t := namesTable[R]{Table: newTable[R](extensionPrefix+family, timesStay)}
 	t.bySubscription = addIndex(&t.Table, func(r *R, keys *table.Keys) {
 		group, patterns := of(r)
 		for _, name := range ranges.Expand(patterns) {

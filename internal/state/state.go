@@ -110,7 +110,7 @@ func New() State {
 		BusAlarms: newBusAlarms(), Suspensions: newSuspensions(), Jobs: newJobs(), Staffings: newStaffings(),
 		Credentials: newCredentials(), keysInUse: map[string]bool{}, Features: newFeatureLog(), featuresChanged: true,
 		JournalCuts: newJournalCuts(), Crashes: newCrashStreaks(), WatchedTables: newWatchedTables(),
-		RolloutLogs: newTable[RolloutLog](extensionPrefix + "rollout-log", timesStay),
+		RolloutLogs: newTable[RolloutLog](extensionPrefix+"rollout-log", timesStay),
 		PlacementTables: PlacementTables{
 			Workloads: newWorkloads(), Offers: newOffers(), Placements: newPlacements(), Fleets: newFleets(),
 			Stalls: newStalls(), Runs: newRuns(), Members: newMembers(), Rollouts: newRollouts("rollout"),

@@ -16,7 +16,7 @@ type StoreAlarms struct{ Table[*ServiceAlarm] }
 const fillingName = "filling"
 
 func newStoreAlarms() StoreAlarms {
-	return StoreAlarms{newTable[ServiceAlarm](extensionPrefix + "store-alarm", timesMove)}
+	return StoreAlarms{newTable[ServiceAlarm](extensionPrefix+"store-alarm", timesMove)}
 }
 
 // Filling returns the alarm, or nil.

@@ -19,7 +19,7 @@ type Suspensions struct{ Table[*Suspension] }
 const suspensionName = "current"
 
 func newSuspensions() Suspensions {
-	return Suspensions{newTable[Suspension](extensionPrefix + "suspension", timesMove)}
+	return Suspensions{newTable[Suspension](extensionPrefix+"suspension", timesMove)}
 }
 
 // Current returns the record, or nil.

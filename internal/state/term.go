@@ -39,7 +39,7 @@ const (
 	keptTerms = 64
 )
 
-func newTermLog() TermLog { return TermLog{newTable[Terms](extensionPrefix + "terms", timesMove)} }
+func newTermLog() TermLog { return TermLog{newTable[Terms](extensionPrefix+"terms", timesMove)} }
 
 func (t *TermLog) record() Terms {
 	if r := t.Get(termsName); r != nil {

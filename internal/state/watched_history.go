@@ -25,7 +25,7 @@ type WatchedRuns struct {
 }
 
 func newWatchedRuns() WatchedRuns {
-	t := WatchedRuns{Table: newTable[EntryRunSets](extensionPrefix + "watched-runs", timesStay)}
+	t := WatchedRuns{Table: newTable[EntryRunSets](extensionPrefix+"watched-runs", timesStay)}
 	t.bySubscription = addIndex(&t.Table, func(r *EntryRunSets, keys *table.Keys) {
 		for i := range r.Sets {
 			for _, sub := range r.Sets[i].Subscriptions {

@@ -26,7 +26,7 @@ type WatchedTables struct {
 func newWatchedTables() WatchedTables {
 	return WatchedTables{
 		WatchedRuns: newWatchedRuns(), WatchedRollouts: newRollouts("watched-rollout"),
-		WatchedVersions: newTable[WatchedVersions](extensionPrefix + "watched-versions", timesStay),
+		WatchedVersions: newTable[WatchedVersions](extensionPrefix+"watched-versions", timesStay),
 	}
 }
 

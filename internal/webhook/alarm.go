@@ -151,6 +151,9 @@ func (a *alarmState) notBefore(v *state.State) (due time.Time) {
 	return model.Later(due, notify.SilencedUntil(v, &model.Event{Data: model.EventData{Group: a.group}}))
 }
 
+// mustRepeat reports whether the message is sent even if it says the same as the last one.
+func (a *alarmState) mustRepeat() bool { return a.delivery.Manual || a.delivery.ToNewReceiver }
+
 // isRedundant reports whether a message would contain nothing new, or only something that the webhook has not
 // subscribed to.
 func (a *alarmState) isRedundant(w *state.Webhook) bool {
@@ -160,10 +163,10 @@ func (a *alarmState) isRedundant(w *state.Webhook) bool {
 	case w.Broken() && !w.FailingSince.IsZero(): // only an accepted call shows that it works again
 		return false
 	case w.Format == state.FormatPagerDuty: // a trigger would reopen an alert that a person has resolved
-		return open > 0 && !a.hasGrown() && !d.Manual && !a.resolvesSecondIncident()
+		return open > 0 && !a.hasGrown() && !a.mustRepeat() && !a.resolvesSecondIncident()
 	case open > 0:
 		isSame := open == a.lastSentCount && !a.hasGrown()
-		return isSame && !d.Manual && (!d.Reminder || w.RemindEvery == 0) || !notify.Subscribes(w, a.Raised)
+		return isSame && !a.mustRepeat() && (!d.Reminder || w.RemindEvery == 0) || !notify.Subscribes(w, a.Raised)
 	}
 	mayKnow := a.lastSentCount > 0 || d.EventType == a.Raised && a.mayHaveArrived || d.Reminder ||
 		!notify.Subscribes(w, a.Raised)

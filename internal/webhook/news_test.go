@@ -97,3 +97,17 @@ func TestFillTemplate_KeyPairsAnAlarmsMessages(t *testing.T) {
 		assert.Equal(t, keyOf(c.texts[3], "firing"), keyOf(c.texts[4], "resolved"), "a test closes its own incident")
 	})
 }
+
+func TestCatchUpWebhooks_ANewReceiverGetsTheOpenAlarmAfterAFailedAttempt(t *testing.T) {
+	t.Parallel()
+	withChannel(t, state.FormatSlack, func(t *testing.T, c *channel) {
+		c.alarms("g", 1)
+		c.after(10 * time.Second)
+		c.answer(http.StatusInternalServerError, 0)
+		_, err := c.w.Patch(t.Context(), c.hook.ID, Patch{URL: new("http://127.0.0.1:9/new")})
+		require.NoError(t, err)
+		c.after(time.Second)
+		c.answer(http.StatusOK, 0)
+		assert.Len(t, c.after(2*time.Minute), 2, "one message for each receiver")
+	})
+}

@@ -30,7 +30,7 @@ func pagerDuty(w *state.Webhook, m *message) (events []any) {
 		events = append(events, resolve(w, key))
 	case alarm.needsSecondIncident():
 		return []any{trigger(w, second, m, alertOf(m))}
-	case alarm.hasGrown() || alarm.delivery.Manual:
+	case alarm.hasGrown() || alarm.mustRepeat():
 		events = append(events, trigger(w, key, m, alertOf(m)))
 	}
 	if alarm.resolvesSecondIncident() {

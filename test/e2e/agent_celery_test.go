@@ -107,8 +107,10 @@ task = app.task(name="work")(work)
 signals.worker_ready.connect(lambda **_: task.delay() and None, weak=False)
 `
 	comparison{
-		files:   map[string]string{"app.py": tasks},
-		command: []string{program.Built(t, "celery/bin/python"), "-B", "-m", "celery", "-q", "-A", "app", "worker", "-c", "1"},
+		files: map[string]string{"app.py": tasks},
+		command: []string{
+			program.Built(t, "celery/bin/python"), "-B", "-m", "celery", "-q", "-A", "app", "worker", "-c", "1",
+		},
 		play: func(r *trial) {
 			r.await("begun")
 			r.signal(syscall.SIGTERM)

@@ -186,7 +186,8 @@ func TestAWatchedProgramGetsDoneWhatItDoesAlone(t *testing.T) {
 		},
 		"sh without exec": {
 			files: map[string]string{"service": stoppable}, command: []string{"sh", "-c", "./service; true"},
-			play: signalDuringWork(syscall.SIGTERM), want: outcome{[]string{"begun"}, 143}, leftovers: []string{"stopped"},
+			play: signalDuringWork(syscall.SIGTERM),
+			want: outcome{[]string{"begun"}, 143}, leftovers: []string{"stopped"},
 		},
 		"a reload": {
 			files:   map[string]string{"step": finishesItsStep.files["step"]},
@@ -245,7 +246,8 @@ func TestAPlacedProgramFinishesItsTaskButAShellStopsAtOnce(t *testing.T) {
 		r.await("begun")
 		r.signal(syscall.SIGTERM)
 	}
-	got := script.run(t, binary, "agent", "--server", serve(t, t.TempDir()).url, "--each", "s", "--drain-timeout", "1h", "--")
+	got := script.run(t, binary, "agent", "--server", serve(t, t.TempDir()).url,
+		"--each", "s", "--drain-timeout", "1h", "--")
 	assert.Equal(t, []string{"begun"}, got.lines)
 }
 
@@ -264,4 +266,20 @@ func TestAnAgentIsAGoodFirstProcess(t *testing.T) {
 	}
 	assert.Equal(t, outcome{[]string{"begun", "stopped"}, 0},
 		hasOwnStopSignal.run(t, slices.Concat(agent, placing, []string{"--stop-signal", "USR2", "--"})...))
+}
+
+func TestAWatchedProgramMayStopSlowlyAlsoBesideASuccessorWithItsID(t *testing.T) {
+	t.Parallel()
+	s := serve(t, t.TempDir(), hasty)
+	old := wrap(t, s.url, "a", patient, watching...)
+	old.awaitLine("up")
+	old.awaitAnswer()
+	old.signal(syscall.SIGTERM)
+	old.awaitLine("stopping")
+	eventually(t, "it drains", func() bool { return s.status("a") == "draining" })
+	assert.InDelta(t, 3600, window(t, s.get("/v1/peers/a")).Seconds(), 60)
+	wrap(t, s.url, "a", patient, watching...).awaitLine("up")
+	time.Sleep(35 * time.Second) // beyond the default drain timeout
+	old.letFinish()
+	old.awaitLine("stopped")
 }

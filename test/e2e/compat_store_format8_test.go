@@ -282,9 +282,10 @@ func continueAlarmedWork(s *service) {
 
 	p := newPager(s.t)
 	s.call(200, http.MethodPatch, "/v1/webhooks/pager", object{"url": p.URL})
-	assert.Equal(s.t, recorded[1]["description"], p.await(s.t, "trigger"))
+	key := recorded[1]["description"].(string)
+	assert.Equal(s.t, key, p.await(s.t, "trigger"))
 	staff(s, "staff-2")
-	assert.Equal(s.t, recorded[1]["description"], p.await(s.t, "resolve"))
+	eventually(s.t, "the alert is resolved", func() bool { return slices.Contains(p.got("resolve"), key) })
 
 	require.Equal(s.t, []string{"subscription.orphaned"}, openAlarms(s, "failed-job"))
 	runJob(s, "failed-job", "2", "graceful")

@@ -18,7 +18,6 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/coordsvc/coordsvc/internal/state"
 	"github.com/coordsvc/coordsvc/test/breaks"
 	"github.com/coordsvc/coordsvc/test/engine"
 	"github.com/coordsvc/coordsvc/test/program"
@@ -168,13 +167,7 @@ func blockers() map[string]blocker { return map[string]blocker{} }
 
 func TestCompatEachRemedyLiftsItsBlock(t *testing.T) {
 	t.Parallel()
-	var blocking []string
-	for _, f := range new(state.New()).FeatureUses() {
-		if f.Blocks() {
-			blocking = append(blocking, f.Name)
-		}
-	}
-	require.ElementsMatch(t, blocking, slices.Collect(maps.Keys(blockers())))
+	require.ElementsMatch(t, program.BlockingFeatures(), slices.Collect(maps.Keys(blockers())))
 	for name, b := range blockers() {
 		store := embeddedKind.empty(t, program.Baseline())
 		s := store.serve(t, binary)

@@ -42,6 +42,16 @@ func (r Release) Previous() Release { return r - 1 }
 // AtLeast reports whether r is the other release, or a later one.
 func (r Release) AtLeast(other Release) bool { return r >= other }
 
+// BlockingFeatures returns the names of the features that block a rollback to the baseline.
+func BlockingFeatures() (names []string) {
+	for _, f := range new(state.New()).FeatureUses() {
+		if f.Blocks() {
+			names = append(names, f.Name)
+		}
+	}
+	return names
+}
+
 // EachSince runs a parallel subtest for a release, and for each later one.
 func EachSince(t *testing.T, first Release, test func(*testing.T, Release)) {
 	t.Helper()

@@ -147,7 +147,8 @@ func (k *keeper) start(t terminal) (err error) {
 		Env: k.spec.Environ, Files: files, Sys: &syscall.SysProcAttr{Setpgid: true, Foreground: t.owned},
 	}
 	k.pid, err = syscall.ForkExec(k.spec.Path, k.spec.Args, attributes) //nolint:gosec // what it is for
-	if errors.Is(err, syscall.ENOEXEC) {                                // a script without #!, which execvp also gives to the shell
+	if errors.Is(err, syscall.ENOEXEC) {
+		// It is a script without #!, which execvp also gives to the shell.
 		args := append([]string{"sh", k.spec.Path}, k.spec.Args[1:]...)
 		k.pid, err = syscall.ForkExec("/bin/sh", args, attributes) //nolint:gosec // as above
 	}

@@ -118,9 +118,10 @@ func (l *loader) unknownVariable(variable string, known []string) {
 	stem := strings.TrimPrefix(variable, EnvPrefix)
 	family, _, _ := strings.Cut(stem, "_")
 	hint := spelling.DidYouMean(variable, known)
+	meant := cmp.Or(spelling.NearMiss(stem, stems), spelling.SameExceptStyle(stem+"_FILE", stems))
 	if s := busSettingFor(stem); s != nil { // if it were ignored, the service would start without its bus
 		hint = "; use " + s.env()
-	} else if meant := cmp.Or(spelling.NearMiss(stem, stems), spelling.SameExceptStyle(stem+"_FILE", stems)); meant != "" {
+	} else if meant != "" {
 		hint = "; did you mean " + EnvPrefix + meant + "?"
 	} else if !slices.ContainsFunc(stems, func(s string) bool { return strings.HasPrefix(s, family+"_") }) {
 		l.warnings = append(l.warnings, variable+" is ignored: there is no such setting"+hint)

@@ -52,7 +52,13 @@ func (r Rules) catchUp(d *state.Draft, w *state.Webhook, alarmKey state.AlarmKey
 		kind = alarm.Raised
 	}
 	e := newestEvent(d, kind, alarmKey.Group)
-	waits := d.HasUnsent(w.ID, alarmKey) || d.Deliveries.MessageAbout(w.ID, alarmKey, state.DeliveryPending) != nil
+	pending := d.Deliveries.MessageAbout(w.ID, alarmKey, state.DeliveryPending)
+	if pending != nil && open && w.NewReceiver && !pending.ToNewReceiver {
+		redirected := *pending
+		redirected.ToNewReceiver = true
+		d.PutDelivery(&redirected)
+	}
+	waits := d.HasUnsent(w.ID, alarmKey) || pending != nil
 	if waits || !wantsEvent(&d.State, w, &e) || !r.makeRoomInQueue(d, w.ID, state.RankAlarm) {
 		return
 	}
@@ -61,7 +67,8 @@ func (r Rules) catchUp(d *state.Draft, w *state.Webhook, alarmKey state.AlarmKey
 	message.CreatedAt = d.Now.UTC()
 	message.AlarmKey = alarmKey
 	message.CatchesUp = true
-	message.Manual = open && w.NewReceiver
+	message.ToNewReceiver = open && w.NewReceiver
+	message.Manual = message.ToNewReceiver // it goes before the scheduled retries
 	d.PutDelivery(message)
 }
 

@@ -55,4 +55,3 @@ func TestNoteBusTrouble_RaisesAfter30SecondsThatBriefReturnsDoNotRestart(t *test
 		assert.Equal(t, c.want, got, name)
 	}
 }
-
