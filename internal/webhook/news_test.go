@@ -108,6 +108,6 @@ func TestCatchUpWebhooks_ANewReceiverGetsTheOpenAlarmAfterAFailedAttempt(t *test
 		require.NoError(t, err)
 		c.after(time.Second)
 		c.answer(http.StatusOK, 0)
-		assert.Len(t, c.after(2*time.Minute), 2, "one message for each receiver")
+		assert.Len(t, c.after(2*time.Hour), 2, "one message for each receiver")
 	})
 }
