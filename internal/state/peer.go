@@ -255,8 +255,8 @@ func (p *Peer) HasTimeout() bool {
 
 // Vanished reports whether the heartbeats of a peer stopped while they still reported its drain as unfinished.
 func (p *Peer) Vanished() bool {
-	return p.Status == model.StatusTerminated && p.WorkFinished && p.HandsOver && p.Drain.FinishedAt.IsZero() &&
-		p.Drain.StoppedAt.IsZero()
+	return p.Status == model.StatusTerminated && p.WorkFinished && p.Drain.FinishedAt.IsZero() &&
+		p.Drain.StoppedAt.IsZero() && p.HandsOver
 }
 
 // EndUncertain reports whether the peer's drain deadline has passed, but the service does not know yet whether its

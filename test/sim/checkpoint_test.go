@@ -152,7 +152,7 @@ func TestScenarioAHandlerLearnsWhyItMustStopAndByWhen(t *testing.T) {
 		left   time.Duration
 	}{
 		"a pause": {func(f *fleet) { f.remedy(model.RemedyPause, "s1") }, "paused", "", grace},
-		"a drain": {func(f *fleet) { f.replaceWorker("next") }, "drained", client.Graceful, grace},
+		"a drain": {func(f *fleet) { f.replaceWorker("next") }, "drained", client.Graceful, 7 * time.Second},
 		"the last worker": {
 			func(f *fleet) { f.announce(f.living()[0], false) }, "drained", client.Graceful, 4 * time.Second,
 		},
