@@ -6186,6 +6186,7 @@ components:
         status: {$ref: '#/components/schemas/PeerStatus'}
         overdue: {type: boolean, description: 'The worker is past its drain deadline and still reports work. That is work in flight, `pending` work, or subscriptions without a count.'}
         crash_detection: {$ref: '#/components/schemas/CrashDetection'}
+        vanished: {type: boolean, description: 'True if the heartbeats stopped before the drain had finished, and otherwise absent.'}
         end_uncertain: {type: boolean, description: 'The worker is past its drain deadline, and has neither reported its end nor timed out. It may still work.'}
         stuck: {type: boolean, description: 'The worker has work in flight, and its `progress` has not changed for the group''s `stuck_after`.'}
         progress_at:

@@ -2078,6 +2078,9 @@ type Peer struct {
 
 	// TimeRemainingSeconds The rest of the drain window. It is 0 after the deadline, and null without a drain.
 	TimeRemainingSeconds *float64 `json:"time_remaining_seconds"`
+
+	// Vanished True if the heartbeats stopped before the drain had finished, and otherwise absent.
+	Vanished *bool `json:"vanished,omitempty"`
 }
 
 // PeerCounts defines model for PeerCounts.

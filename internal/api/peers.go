@@ -95,6 +95,7 @@ func peer(p query.Peer) apigen.Peer {
 		Overdue:              p.Overdue,
 		CrashDetection:       crashDetection(&p),
 		EndUncertain:         &p.EndUncertain,
+		Vanished:             orNull(p.Vanished),
 		Stuck:                p.Stuck,
 		ProgressAt:           timeOrNull(p.ProgressAt),
 		Flapping:             p.Flapping,

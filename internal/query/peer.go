@@ -48,6 +48,8 @@ type Peer struct {
 	Overdue    bool
 	// EndUncertain is true if a terminated peer may still be working, although it is not known to be overdue.
 	EndUncertain bool
+	// Vanished is true if its heartbeats stopped before its drain had finished.
+	Vanished bool
 	// Capacity is 0 unless the peer takes placed work, and has set a limit.
 	Capacity int
 	// Placed is true if the service chooses the peer's subscriptions.
@@ -124,7 +126,7 @@ func (rd *Reader) describePeer(v *state.State, r *state.Peer) Peer {
 		Subscriptions: r.Serves, Labels: r.Labels, Incarnation: r.Incarnation, FirstSeen: r.FirstSeen,
 		Intervals: seen.Intervals, Stuck: r.Stuck != nil, Flapping: r.Flapping, Replacement: r.Replacement,
 		Placed: r.Placement != nil && !v.Workloads.Of(r.Group).WatchOnly, Cordon: DescribeCordon(v, r),
-		Capacity: rd.ownCapacityOf(r), EndUncertain: r.EndUncertain(),
+		Capacity: rd.ownCapacityOf(r), EndUncertain: r.EndUncertain(), Vanished: r.Vanished(),
 		Assigned:         v.Assignments.CountFor(r.Group, r.ID),
 		HeartbeatTimeout: rd.rules.Peers().TimeoutOf(v, r), Directives: rd.Directives(v, r.Group, r.ID),
 		IDConflict: peers.HasIDConflict(r, now, rd.rules.Timeout(v, r.Group)) && r.IDConflict.Confirmed,

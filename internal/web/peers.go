@@ -147,6 +147,7 @@ func flags(x *query.Peer) node {
 		span("flag", when(x.LastHeartbeat != nil && x.LastHeartbeat.IsLeader, "leader")),
 		span("flag", when(x.Replacement != nil, "replacement")),
 		span("flag late", when(x.Stuck && x.Status != model.StatusHealthy, "stuck")),
+		span("flag late", when(x.Vanished, "vanished in its drain")),
 		span("flag late", when(x.Flapping, "flapping")), span("flag late", when(x.IDConflict, "id conflict")),
 		span("flag", when(skew.Abs() > skewShown, textf("clock {}", signedDuration(skew)))),
 		span("flag late", when(len(x.Refusals) > 0, "message refused")),

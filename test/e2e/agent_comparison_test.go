@@ -283,3 +283,21 @@ func TestAWatchedProgramMayStopSlowlyAlsoBesideASuccessorWithItsID(t *testing.T)
 	old.letFinish()
 	old.awaitLine("stopped")
 }
+
+func TestAnAgentThatIsKilledInItsDrainHasVanished(t *testing.T) {
+	t.Parallel()
+	s := serve(t, t.TempDir(), "--heartbeat-timeout", "9s")
+	w := wrap(t, s.url, "a", patient, watching...)
+	w.awaitLine("up")
+	w.awaitAnswer()
+	w.signal(syscall.SIGTERM)
+	eventually(t, "it has sent a heartbeat in its drain", func() bool {
+		beat, _ := s.get("/v1/peers/a")["last_heartbeat"].(object)
+		return beat["in_flight_count"] == 1.0
+	})
+	w.signal(syscall.SIGKILL)
+	eventually(t, "its drain has ended", func() bool { return s.status("a") == "terminated" })
+	assert.Contains(t, s.prints("workers"), "vanished before its drain had finished")
+	assert.Contains(t, s.prints("workload", "history", "default", "s"), "check the supervisor's deadline")
+	assert.Contains(t, s.fetch("/peers", nil).text, "vanished in its drain")
+}
