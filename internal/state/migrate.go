@@ -53,7 +53,8 @@ func (s *State) migrateCrashCounts() {
 			setRecord(&s.Crashes.anyTable, s, Name(p.Group, sub), &CrashStreak{
 				Group: p.Group, Subscription: sub, Count: counted.Count, Since: counted.Since,
 				Last: Crash{
-					Process: model.Process{ID: p.ID}, Version: p.Version(), BeganAt: counted.Since, EndedAt: p.StartedAt,
+					Process: model.Process{ID: p.ID}, Version: p.Version(),
+					BeganAt: counted.Since, EndedAt: p.StartedAt,
 				},
 			})
 		}

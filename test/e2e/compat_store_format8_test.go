@@ -150,7 +150,8 @@ func fillWorkerAlarms(s *service) {
 	}
 	busy("late", "slow", nil)
 	s.post(202, "/v1/shutdowns", object{
-		"group": "troubled", "instance_id": "late", "incarnation": "1", "intent": "graceful", "drain_timeout_seconds": 1,
+		"group": "troubled", "instance_id": "late", "incarnation": "1", "intent": "graceful",
+		"drain_timeout_seconds": 1,
 	})
 	beat := func() {
 		busy("rival-1", "contested", nil)
