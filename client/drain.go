@@ -155,12 +155,13 @@ func (w *Worker) announce(ctx context.Context, began time.Time, workEnded <-chan
 
 // givesUpAfter reports whether a job that has ended cannot deliver its result, because its token is refused or
 // cannot be read.
-func (w *Worker) givesUpAfter(err error) (givesUp bool) {
-	r := refusalOf(err)
-	w.withLock(func(s *state) { givesUp = s.workEnded })
+func (w *Worker) givesUpAfter(err error) bool {
+	var hasEnded bool
+	w.withLock(func(s *state) { hasEnded = s.workEnded })
 	_, unreadable := errors.AsType[*fs.PathError](err)
+	r := refusalOf(err)
 	denied := r != nil && (r.Status == http.StatusUnauthorized || r.Status == http.StatusForbidden)
-	return givesUp && w.opts.NextRunWithin > 0 && (denied || unreadable)
+	return hasEnded && w.opts.NextRunWithin > 0 && (denied || unreadable)
 }
 
 // beatInDrain sends a heartbeat right after the announcement. Only such a heartbeat hands work over, and only after one

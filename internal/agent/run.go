@@ -100,12 +100,12 @@ func Run(ctx context.Context, o Options) (int, error) {
 		a.environ = append(a.environ[:len(a.environ):len(a.environ)], EnvEndpoint+"="+at.url())
 	}
 	o.Worker.OnDrain = a.awaitChild
-	if o.StopOnLost { // the agent cannot stop a part of the child, so it stops all of it
+	// The agent cannot stop a part of the child, so it stops all of it. The runs of a job are no rivals.
+	if o.StopOnLost && !o.isJob() {
 		lose := sync.OnceFunc(func() { close(a.lost) })
 		o.Worker.OnClaimLost = func(_ context.Context, c client.Claim) {
 			if c.ID == "" { // ignore a claim that the child made but never started
 				lose()
-				o.terminate()
 			}
 		}
 	}
@@ -169,10 +169,9 @@ func (a *agent) supervise(ctx context.Context) {
 			}
 		case <-lost:
 			lost = nil
-			// No supervisor has a deadline for this stop. One that has begun already may finish its last task, as when
-			// a deploy starts the successor under the same id.
-			if a.opts.Worker.PatientDrain && a.leaving == nil {
-				a.killed.Reset(a.opts.Worker.DrainTimeout)
+			// A stop that has begun may finish its last task, as when a deploy starts the successor under the same id.
+			if a.leaving == nil {
+				announced = a.leaveLostWork()
 			}
 		case n := <-a.preemptions:
 			if a.leaving == nil {
@@ -198,12 +197,16 @@ func (a *agent) handleSignal(s os.Signal) (announced <-chan struct{}) {
 		a.child.signal(s)
 		return nil
 	}
-	select {
-	case <-a.lost:
-		return a.leave(s, client.Departure{Within: a.opts.Worker.DrainTimeout})
-	default:
-		return a.leave(s, client.Departure{Within: a.opts.Worker.DrainWindow()})
+	return a.leave(s, client.Departure{Within: a.opts.Worker.DrainWindow()})
+}
+
+// leaveLostWork has a deadline also for a patient agent, because no supervisor has one for this stop.
+func (a *agent) leaveLostWork() (announced <-chan struct{}) {
+	within := a.opts.Worker.DrainTimeout
+	if a.opts.Worker.PatientDrain {
+		a.killed.Reset(within)
 	}
+	return a.leave(syscall.SIGTERM, client.Departure{Within: within})
 }
 
 // preempted logs a preemption notice, and returns its drain, which ends no later than the machine does.

@@ -139,11 +139,9 @@ handed its work back, and with 4 if it cannot reach coordsvc for the workload's 
 
 func (f *agentFlags) run(cmd *cobra.Command, s *streams, args []string) error {
 	o := &f.options
-	// A program whose subscriptions are fixed cannot give one up, so it would run that work beside the new owner. But
-	// the runs of a job are no rivals.
+	// A program whose subscriptions are fixed cannot give one up, so it would run that work beside the new owner.
 	if !cmd.Flags().Changed("stop-on-lost") && !o.StopOnLost {
-		o.StopOnLost = len(o.Worker.Subscriptions) > 0 && o.StateFile+o.StateCommand == "" &&
-			o.Worker.NextRunWithin == 0
+		o.StopOnLost = len(o.Worker.Subscriptions) > 0 && o.StateFile+o.StateCommand == ""
 	}
 	// Keep the agent's heap small, so that it leaves memory to the program.
 	debug.SetGCPercent(25)

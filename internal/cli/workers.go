@@ -88,7 +88,7 @@ func peerNote(p *rest.Peer) string {
 	for note, applies := range map[string]bool{
 		"stuck": p.Stuck, "flapping": p.Flapping, "asked to drain": len(p.Directives) > 0,
 		"cordoned": p.Cordon != nil, "replacement": wire.Value(p.Replacement),
-		"vanished before its drain had finished; check the supervisor's deadline": wire.Value(p.Vanished),
+		model.VanishedInDrain: wire.Value(p.Vanished),
 	} {
 		if applies {
 			notes = append(notes, note)

@@ -169,8 +169,8 @@ func (l Limits) checkDrainWindow(wrong *FieldErrors, n *Shutdown) {
 	}
 }
 
-// longestAnnouncedDrain is at least the hour that a watching agent announces without knowing MaxDrain. The rules
-// shorten the drain to that limit.
+// longestAnnouncedDrain is at least the hour of client.Options.DrainWindow, whose sender does not know MaxDrain.
+// The rules shorten the drain to that limit.
 func (l Limits) longestAnnouncedDrain() time.Duration { return max(l.MaxDrain, time.Hour) }
 
 func (l Limits) drainDetail() string {

@@ -23,6 +23,9 @@ const (
 	Stale Ending = "stale"
 )
 
+// VanishedInDrain describes a worker whose heartbeats have stopped during its drain.
+const VanishedInDrain = "vanished before its drain had finished; check the supervisor's deadline"
+
 // Word returns the word for a worker's status, or for an orphan's cause. intent is that of the worker's shutdown.
 func (s Status) Word(intent Intent) string {
 	switch {

@@ -46,6 +46,15 @@ func TestExpirePeer_EndsALongDrainOnlyAfterPending(t *testing.T) {
 		"with pending": {
 			dies(true), []string{"1m50s orphaned [s]"}, "^down: .*a vanished in its drain 5 min ago.*supervisor's deadline",
 		},
+		"it was only cut off": {func(l *timeline) {
+			l.stopsPatiently(true)
+			hb := l.vanishes("a")
+			l.passes(25 * time.Second)
+			l.alive["a"] = hb
+			l.passes(5 * time.Minute)
+			require.Equal(l.t, model.StatusDraining, l.peer("a").Status)
+			l.makesNoProgress("a")
+		}, []string{"6m25s stuck [s]"}, "a is still stopping"},
 		"without it": {dies(false), nil, "^changing"},
 	})
 }

@@ -89,7 +89,7 @@ func (s *RunSet) Run(i int) Run {
 	}
 	switch {
 	case s.Vanished:
-		run.Detail = "it vanished before its drain had finished; check the supervisor's deadline"
+		run.Detail = model.VanishedInDrain
 	case s.End != model.RunCrashed && s.End != model.RunCutOff:
 	case s.Announced:
 		run.Detail = "it reported that itself"

@@ -32,8 +32,8 @@ func TestTheManualsCeleryWorkersCountOnlyWhileTheyConsume(t *testing.T) {
 		proxy := loopback.NewProxy(t, broker.Host)
 		through := *broker
 		through.Host = proxy.Addr()
-		script := fmt.Sprintf(`echo $$ >"$dir/pid"; cd %q && BROKER_URL=%q exec %q -B -m celery -q -A celery_tasks `+
-			"worker -c 1 -Q orders -n %s",
+		script := fmt.Sprintf(`echo $$ >"$dir/pid"; cd %q && http_proxy=http://127.0.0.1:1 no_proxy= BROKER_URL=%q `+
+			"exec %q -B -m celery -q -A celery_tasks worker -c 1 -Q orders -n %s",
 			program.Path(t, "deploy/examples/python"), through.String(), python, id)
 		return wrap(t, s.url, id, script), proxy
 	}

@@ -260,6 +260,16 @@ func TestAnAgentIsAGoodFirstProcess(t *testing.T) {
 	require.Equal(t, finishesItsStep.want, finishesItsStep.run(t, inContainer...))
 	assert.Equal(t, finishesItsStep.want, finishesItsStep.run(t, append(slices.Clip(agent), "--")...))
 
+	// The state's command leaves a process behind, outside the program, as `docker exec` does.
+	leavesOrphans := []string{"--state-command", "test -e once || (sleep 0.1; touch once) >/dev/null & echo {}", "--"}
+	const countZombies = `until [ -e once ]; do sleep 0.1; done; sleep 0.2; ` +
+		`until ! grep -qs '^State:.Z' /proc/*/status; do sleep 0.2; done; echo reaped`
+	assert.Equal(t, outcome{[]string{"reaped"}, 0},
+		comparison{command: []string{"sh", "-c", countZombies}}.run(t, slices.Concat(agent, leavesOrphans)...))
+
+	withoutExec := slices.Concat(inContainer, []string{"sh", "-c", `"$@" 2>&1; true`, "sh"}, agent[len(inContainer):])
+	assert.Contains(t, fmt.Sprint(comparison{command: []string{"--", "true"}}.run(t, withoutExec...)), "with exec")
+
 	hasOwnStopSignal := comparison{
 		command: []string{"sh", "-c", "trap 'echo stopped; exit' USR2; echo begun; while :; do sleep 0.05; done"},
 		play:    signalDuringWork(syscall.SIGUSR2),
@@ -268,36 +278,28 @@ func TestAnAgentIsAGoodFirstProcess(t *testing.T) {
 		hasOwnStopSignal.run(t, slices.Concat(agent, placing, []string{"--stop-signal", "USR2", "--"})...))
 }
 
-func TestAWatchedProgramMayStopSlowlyAlsoBesideASuccessorWithItsID(t *testing.T) {
+func TestAWorkerInAPipelineFinishesItsTaskUnderTheAgent(t *testing.T) {
 	t.Parallel()
-	s := serve(t, t.TempDir(), hasty)
-	old := wrap(t, s.url, "a", patient, watching...)
-	old.awaitLine("up")
-	old.awaitAnswer()
-	old.signal(syscall.SIGTERM)
-	old.awaitLine("stopping")
-	eventually(t, "it drains", func() bool { return s.status("a") == "draining" })
-	assert.InDelta(t, 3600, window(t, s.get("/v1/peers/a")).Seconds(), 60)
-	wrap(t, s.url, "a", patient, watching...).awaitLine("up")
-	time.Sleep(35 * time.Second) // beyond the default drain timeout
-	old.letFinish()
-	old.awaitLine("stopped")
-}
-
-func TestAnAgentThatIsKilledInItsDrainHasVanished(t *testing.T) {
-	t.Parallel()
-	s := serve(t, t.TempDir(), "--heartbeat-timeout", "9s")
-	w := wrap(t, s.url, "a", patient, watching...)
-	w.awaitLine("up")
-	w.awaitAnswer()
-	w.signal(syscall.SIGTERM)
-	eventually(t, "it has sent a heartbeat in its drain", func() bool {
-		beat, _ := s.get("/v1/peers/a")["last_heartbeat"].(object)
-		return beat["in_flight_count"] == 1.0
-	})
-	w.signal(syscall.SIGKILL)
-	eventually(t, "its drain has ended", func() bool { return s.status("a") == "terminated" })
-	assert.Contains(t, s.prints("workers"), "vanished before its drain had finished")
-	assert.Contains(t, s.prints("workload", "history", "default", "s"), "check the supervisor's deadline")
-	assert.Contains(t, s.fetch("/peers", nil).text, "vanished in its drain")
+	program.NeedLinux(t)
+	const worker = `import os, signal, time
+signal.signal(signal.SIGTERM, lambda *_: None)
+print("begun", flush=True)
+while not os.path.exists("finish"):
+    time.sleep(0.05)
+print("finished", flush=True)`
+	for _, script := range []string{`"$0" worker.py | tee log`, `trap exit TERM; "$0" worker.py 2>&1 | cat | tee log`} {
+		c := comparison{
+			files: map[string]string{"worker.py": worker}, command: []string{"sh", "-c", script, program.Python(t)},
+			play: func(r *trial) {
+				r.await("begun")
+				r.signal(syscall.SIGTERM)
+				time.Sleep(6 * time.Second) // the last placed worker waits three seconds for a successor
+				r.touch("finish")
+			},
+		}
+		for _, flags := range [][]string{watching, placing} {
+			agent := slices.Concat([]string{binary, "agent", "--server", serve(t, t.TempDir()).url}, flags, []string{"--"})
+			assert.Equal(t, []string{"begun", "finished"}, c.run(t, agent...).lines, "%s with %s", script, flags)
+		}
+	}
 }

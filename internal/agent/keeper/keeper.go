@@ -66,6 +66,10 @@ type keeper struct {
 	sent       syscall.Signal
 	reached    map[int]bool
 	searchedAt time.Time
+	// readers has the processes whose stop signal waits for their writer, each with the time since which it has had none.
+	readers map[int]time.Time
+	// onlyDaemonsLeft is what the last search during a stop has found.
+	onlyDaemonsLeft bool
 }
 
 func (k *keeper) receive(messages *gob.Decoder) {
@@ -179,7 +183,7 @@ func (k *keeper) awaitEnd() {
 
 // isJobOver reports whether a job's first process has ended by itself, or was stopped and has left only daemons.
 func (k *keeper) isJobOver() bool {
-	return k.spec.Job && k.exit != nil && (!k.stopRequested || len(k.processes()) == 0)
+	return k.spec.Job && k.exit != nil && (!k.stopRequested || k.onlyDaemonsLeft)
 }
 
 // nextTimer returns a timer if the keeper must act without an event, and nil otherwise.
@@ -199,13 +203,14 @@ func (k *keeper) reap() bool {
 		var status syscall.WaitStatus
 		switch pid, err := syscall.Wait4(-1, &status, syscall.WNOHANG, nil); {
 		case errors.Is(err, syscall.ECHILD):
-			if hasSurvivors(k.pid) {
-				k.signalAdopted()
+			left := hasSurvivors(k.pid)
+			if left {
+				k.continueStop()
 			}
-			return hasSurvivors(k.pid)
+			return left
 		case pid == 0:
 			if collected || time.Since(k.searchedAt) >= orphanScanInterval {
-				k.signalAdopted()
+				k.continueStop()
 			}
 			return true
 		case pid == k.pid && k.exit == nil:

@@ -21,9 +21,9 @@ func (k *keeper) handleSignalRequest(o signalRequest) {
 	case o.Stop && !k.stopRequested && k.sent != 0: // the keeper has just sent that signal itself
 	case o.Stop:
 		k.askToStop(o.Signal)
-	case o.FirstOnly && k.exit == nil:
-		_ = syscall.Kill(k.pid, o.Signal) // it may have ended
-	case o.Signal != 0 && !o.FirstOnly:
+	case o.FirstOnly:
+		kill(k.first(), o.Signal)
+	case o.Signal != 0:
 		k.signal(o.Signal)
 	}
 	if o.Stop {

@@ -2,10 +2,10 @@ package keeper
 
 import (
 	"cmp"
+	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 	"syscall"
 
@@ -42,9 +42,18 @@ func hasSurvivors(int) bool { return false }
 
 // IsShell reports whether a process runs a shell. It reads the executable, because a script has its own name.
 func IsShell(pid int) bool {
-	path, _ := os.Readlink("/proc/" + strconv.Itoa(pid) + "/exe") // it fails for another user's process
+	path, _ := os.Readlink(fmt.Sprintf("/proc/%d/exe", pid)) // it fails for another user's process
 	name := filepath.Base(strings.TrimSuffix(path, " (deleted)"))
 	return slices.Contains([]string{"sh", "ash", "bash", "busybox", "dash", "ksh", "ksh93", "mksh", "zsh"}, name)
+}
+
+// pipeAt identifies the pipe that a process has open under a descriptor, or returns "".
+func pipeAt(pid, descriptor int) string {
+	target, _ := os.Readlink(fmt.Sprintf("/proc/%d/fd/%d", pid, descriptor)) // it fails for another user's process
+	if !strings.HasPrefix(target, "pipe:") {
+		return ""
+	}
+	return target
 }
 
 // descendants returns this process's descendants, parents before their children.

@@ -17,3 +17,5 @@ func descendants() []process { return nil }
 
 // IsShell is false, because only Linux tells.
 func IsShell(int) bool { return false }
+
+func pipeAt(int, int) string { return "" }

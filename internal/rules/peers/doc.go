@@ -25,6 +25,7 @@
 //	draining     healthy      an operator cancels the drain                                peer.recovered
 //	draining     terminated   the deadline passes, or the peer reports that no work is     peer.terminated
 //	                          left, or it times out after can_serve or pending
+//	terminated   draining     a watched peer that had timed out works before its deadline  peer.draining
 //	draining     healthy      another process sends a heartbeat under the same id          peer.rejoined
 //	terminated   healthy      a new process appears, or the old one keeps running          peer.rejoined
 //	any          (no record)  an operator, the retention time or a limit removes the peer  peer.removed

@@ -74,6 +74,11 @@ const inTransit = time.Second
 // heartbeatInDrain applies a heartbeat from a draining or terminated peer. The caller has checked that the heartbeat
 // does not make the peer healthy again.
 func (r Rules) heartbeatInDrain(d *state.Draft, old, p *state.Peer, hb *model.Heartbeat, seen *model.Seen) {
+	if seen.Newest && old.Vanished() && p.IsWatched() && hasWork(hb) && d.Now.Before(p.Drain.Deadline) {
+		p.WorkFinished = false // it was only cut off
+		r.markDeparted(d, p, model.StatusDraining, model.EventPeerDraining)
+		return
+	}
 	over := p.Status == model.StatusTerminated
 	if seen.Newest && reportsNoWork(hb) && (over || seen.Worked) && p.Drain.FinishedAt.IsZero() {
 		drain := *p.Drain

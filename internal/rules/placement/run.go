@@ -1,6 +1,7 @@
 package placement
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"time"
@@ -36,6 +37,8 @@ func (o *placementUpdate) recordRun(endedAt time.Time) state.Run {
 		run.Ending = model.Stale
 	case run.End == model.RunDrained && p.AnnouncedFailure():
 		run.Ending = model.Crashed
+	case run.End == model.RunDrained && p.Vanished():
+		run.Detail = cmp.Or(run.Detail, model.VanishedInDrain)
 	}
 	if run.Token >= o.ConfigRevision && !run.ReadyAt.IsZero() &&
 		run.EndedAt.Sub(run.ReadyAt) >= failures.MinHealthyRun {
