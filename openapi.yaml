@@ -189,8 +189,9 @@ paths:
         durable.
 
         Give the deadline as `drain_timeout_seconds` or as `expected_completion_at`, but not both. A drain of 0 seconds
-        terminates the worker at once. If `subscriptions` is present, even as an empty list, it replaces the list from
-        the heartbeats.
+        terminates the worker at once. A drain that is longer than the service's `--max-drain` is shortened if it is
+        at most an hour, and refused otherwise. If `subscriptions` is present, even as an empty list, it replaces the
+        list from the heartbeats.
 
         Another notification during the drain updates that drain: the one with the newest `initiated_at` sets the
         deadline and the counts, and the most urgent intent is kept. The worker becomes `healthy` again if another
@@ -4115,8 +4116,9 @@ paths:
       x-coordsvc-audit: delivery.retry
       summary: Retry a delivery now
       description: |
-        The delivery becomes due at once, with a new schedule of retries and the same `webhook-id`. The request takes no
-        body. If the webhook is disabled, it gets 409 `webhook-disabled`.
+        The delivery becomes due at once, with a new schedule of retries and the same `webhook-id`. Earlier events
+        about the same work are sent first, even if they are dead. The request takes no body.
+        If the webhook is disabled, it gets 409 `webhook-disabled`.
       responses:
         '202':
           description: The delivery, due now.
@@ -5453,7 +5455,8 @@ components:
           maxLength: 255
           description: >-
             The set of files that the workload comes from, for `coordsvc apply --prune`. If it is absent, the workload
-            keeps its source. An empty string removes it.
+            keeps its source. An empty string removes it. To replace one source by another, also send `if_updated_at`.
+        applied: {type: boolean, description: '`coordsvc apply` sends true, to set `applied_by`.'}
         if_updated_at:
           type: string
           maxLength: 64
@@ -5487,6 +5490,7 @@ components:
         when_cut_off: {$ref: '#/components/schemas/WhenCutOff'}
         logs_url: {type: string}
         source: {type: string, description: 'The set of files that it comes from. Absent for none.'}
+        applied_by: {type: string, description: '`team` if a token that is limited to some groups has applied it from a file, and `admin` for any other token. Otherwise absent.'}
         watched: {type: boolean, description: "True if the group's workers choose their own work. Otherwise absent."}
         updated_at: {type: string, format: date-time, nullable: true, description: 'Null if the group declares nothing.'}
         health: {$ref: '#/components/schemas/GroupHealth'}
@@ -5702,6 +5706,8 @@ components:
       properties:
         group: {type: string}
         source: {type: string, description: 'The set of files that it comes from. Absent for none.'}
+        applied_by: {type: string, description: '`team` if a token that is limited to some groups has applied it from a file, and `admin` for any other token. Otherwise absent.'}
+        prunable: {type: boolean, description: 'True if your `coordsvc apply --prune` removes it once the files of its source lack it. Otherwise absent.'}
     WorkloadChanges:
       type: object
       required: [added, removed, moves]
@@ -6016,7 +6022,7 @@ components:
           nullable: true
           additionalProperties: true
           x-go-type: json.RawMessage
-          description: Any other data, at most 16 KiB. The service stores and shows it unchanged.
+          description: Any other data, at most 16 KiB. The service stores and shows it, but masks the passwords and tokens in its strings.
         group:
           type: string
           nullable: true
@@ -7025,7 +7031,9 @@ components:
           type: array
           nullable: true
           maxItems: 1000
-          description: Only events of these groups. Events without a group always match. The default is all groups.
+          description: >-
+            Only events of these groups. Events without a group match too, unless the webhook is a team's. The default is
+            all groups, or all of your team's, including future ones. A team may also list its token's patterns.
           items: {type: string, minLength: 1, maxLength: 255}
         enabled: {type: boolean, nullable: true, default: true, description: 'false registers it without delivering yet.'}
         secret:
@@ -7040,6 +7048,7 @@ components:
           description: Sent with every attempt; for the endpoint's own authentication.
         description: {type: string, nullable: true, maxLength: 1024, description: 'A note for people.'}
         source: {type: string, nullable: true, maxLength: 255, description: 'The set of files that it comes from, for `coordsvc apply --prune`.'}
+        applied: {type: boolean, nullable: true, description: '`coordsvc apply` sends true, to set `applied_by`.'}
     WebhookChange:
       type: object
       required: [webhook, created, changes]
@@ -7086,7 +7095,7 @@ components:
           type: array
           nullable: true
           maxItems: 1000
-          description: Replaces all of them; an empty list means all groups.
+          description: Replaces all of them; an empty list means all groups, or all of your team's. Only a team can add groups to its webhook.
           items: {type: string, minLength: 1, maxLength: 255}
         headers:
           type: object
@@ -7117,6 +7126,10 @@ components:
         id: {type: string, description: 'The webhook''s id.'}
         name: {type: string, description: 'You can use it in place of the id. Absent for none.'}
         source: {type: string, description: 'The set of files that it comes from. Absent for none.'}
+        applied_by: {type: string, description: '`team` if a token that is limited to some groups has applied it from a file, and `admin` for any other token. Otherwise absent.'}
+        prunable: {type: boolean, description: 'True if your `coordsvc apply --prune` removes it once the files of its source lack it. Otherwise absent.'}
+        editable: {type: boolean, description: 'True if you may change and remove it. Otherwise absent.'}
+        of_team: {type: boolean, description: "True if it belongs to a team. Absent if it belongs to the service's admin."}
         url: {type: string, description: 'The endpoint''s URL. Only its host is shown, unless you may edit the webhook and it has no format. A password is never shown.'}
         format: {type: string, nullable: true, description: '`slack`, `teams`, `pagerduty`, `template` or `ping`. Without one, it receives the events. More may be added.'}
         template: {type: string, description: 'The body of the format `template`. Only an admin sees it.'}
@@ -7133,7 +7146,7 @@ components:
           items: {type: string}
         groups:
           type: array
-          description: The groups whose events it receives; empty for all.
+          description: The groups whose events it receives; empty for all. A team's webhook may also have patterns such as `shop-*`.
           items: {type: string}
         headers:
           type: object
@@ -7192,7 +7205,7 @@ components:
         status: {type: integer, nullable: true, description: 'The HTTP status; null when no response came.'}
         duration_seconds: {type: number, format: double, minimum: 0, description: 'How long it took.'}
         error: {type: string, nullable: true, description: 'Why no response came.'}
-        response: {type: string, nullable: true, description: 'The first kilobyte of the response''s body.'}
+        response: {type: string, nullable: true, description: 'The first kilobyte of the response''s body; null unless you may edit the webhook.'}
         retry_after_seconds: {type: number, format: double, minimum: 0, nullable: true, description: 'The wait that the receiver asked for.'}
     Delivery:
       type: object

@@ -15,8 +15,9 @@ func (h *handlers) ListDeliveries(
 	status := string(wire.Value(r.Params.Status))
 	list, err := h.webhooks(ctx).Deliveries(r.ID,
 		webhook.DeliveriesRequest{Page: page(r.Params.Limit, r.Params.Cursor), Status: status})
+	show := func(d state.Delivery) apigen.Delivery { return h.delivery(ctx, d) }
 	return apigen.ListDeliveries200JSONResponse{
-		Items: mapSlice(list.Items, delivery), NextCursor: orNull(list.NextCursor), Total: list.Total,
+		Items: mapSlice(list.Items, show), NextCursor: orNull(list.NextCursor), Total: list.Total,
 	}, err
 }
 
@@ -24,17 +25,19 @@ func (h *handlers) GetDelivery(
 	ctx context.Context, r apigen.GetDeliveryRequestObject,
 ) (apigen.GetDeliveryResponseObject, error) {
 	d, err := h.webhooks(ctx).Delivery(r.ID)
-	return apigen.GetDelivery200JSONResponse(delivery(d)), err
+	return apigen.GetDelivery200JSONResponse(h.delivery(ctx, d)), err
 }
 
 func (h *handlers) RetryDelivery(
 	ctx context.Context, r apigen.RetryDeliveryRequestObject,
 ) (apigen.RetryDeliveryResponseObject, error) {
 	d, err := h.webhooks(ctx).Retry(ctx, r.ID)
-	return apigen.RetryDelivery202JSONResponse(delivery(d)), err
+	return apigen.RetryDelivery202JSONResponse(h.delivery(ctx, d)), err
 }
 
-func delivery(d state.Delivery) apigen.Delivery {
+// delivery converts a delivery for a response. Only a caller who may edit the webhook sees what its receiver has said,
+// because that often repeats a secret of the request.
+func (h *handlers) delivery(ctx context.Context, d state.Delivery) apigen.Delivery {
 	out := apigen.Delivery{
 		ID:            d.ID,
 		WebhookID:     d.WebhookID,
@@ -48,6 +51,11 @@ func delivery(d state.Delivery) apigen.Delivery {
 		FinishedAt:    timeOrNull(d.FinishedAt),
 		AttemptCount:  d.AttemptCount,
 		Attempts:      mapSlice(d.Attempts, attempt),
+	}
+	if !h.mayChangeWebhook(ctx, d.WebhookID) {
+		for i := range out.Attempts {
+			out.Attempts[i].Response = nil
+		}
 	}
 	if len(d.Event) > 0 {
 		out.Event = new(object(d.Event))

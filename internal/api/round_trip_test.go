@@ -55,6 +55,10 @@ func TestPut_EveryFieldOfTheContractMakesARoundTrip(t *testing.T) {
 					sent[name] = sample(t, properties[name].Value, 2*i+round)
 				}
 				delete(sent, "if_updated_at") // a precondition, which is not stored
+				delete(sent, "applied")       // it is read back as applied_by
+				if round > 0 {
+					delete(sent, "source") // a workload refuses a second one
+				}
 				h.want(http.StatusOK, http.MethodPut, path, sent)
 				stored := h.readBack(path, item.Get != nil)
 				for name, value := range sent {

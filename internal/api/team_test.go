@@ -104,6 +104,22 @@ func TestCreateWebhook_ATeamReachesOnlyWhatItHasRegistered(t *testing.T) {
 	assert.Equal(t, 1, g.listAs(team, "/v1/audit?action=webhook.create").Total)
 }
 
+func TestUpdateWebhook_TheAdminCannotWidenATeamsWebhook(t *testing.T) {
+	t.Parallel()
+	g := startGuarded(t)
+	boss := bearer(g.token(auth.Admin, nil, nil))
+	team := bearer(g.token(auth.Admin, []string{"a", "b"}, nil))
+	var own apigen.Webhook
+	g.want(http.StatusCreated, http.MethodPost, "/v1/webhooks", fields{"url": "http://127.0.0.1:9/"}, team...).decode(t, &own)
+	assert.Equal(t, new(true), own.OfTeam)
+	path := "/v1/webhooks/" + own.ID
+	for _, groups := range [][]string{{}, {"a", "other"}, {"*"}} {
+		g.want(http.StatusUnprocessableEntity, http.MethodPatch, path, fields{"groups": groups}, boss...)
+	}
+	g.want(http.StatusOK, http.MethodPatch, path, fields{"groups": []string{"b"}}, boss...).decode(t, &own)
+	assert.Equal(t, []string{"b"}, own.Groups)
+}
+
 func TestPutWebhook_ANameIsUniqueForItsOwner(t *testing.T) {
 	t.Parallel()
 	g := startGuarded(t)

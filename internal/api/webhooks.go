@@ -38,6 +38,7 @@ func registration(b *apigen.WebhookRequest) webhook.Registration {
 		Concurrency: wire.Value(b.Concurrency),
 		Disabled:    b.Enabled != nil && !*b.Enabled,
 		Source:      wire.Value(b.Source),
+		Applied:     wire.Value(b.Applied),
 	}
 }
 
@@ -94,7 +95,7 @@ func (h *handlers) TestWebhook(
 ) (apigen.TestWebhookResponseObject, error) {
 	d, err := h.webhooks(ctx).Test(ctx, r.ID)
 	return apigen.TestWebhook202JSONResponse{
-		Body:    delivery(d),
+		Body:    h.delivery(ctx, d),
 		Headers: apigen.TestWebhook202ResponseHeaders{Location: h.location("/v1/deliveries", d.ID)},
 	}, err
 }
@@ -110,18 +111,29 @@ func (h *handlers) RotateWebhookSecret(
 
 func (h *handlers) mayChangeWebhook(ctx context.Context, webhookID string) bool {
 	p := auth.From(ctx).For(auth.Admin)
-	if p.Entries != nil { // such a principal has several grants, and may read more webhooks than it may change
-		if _, err := h.opts.Webhooks.For(p.Team()).Get(webhookID); err != nil {
-			return false
-		}
+	return p.Scope.Allows(auth.Admin) && h.reachesWebhook(p, webhookID)
+}
+
+// reachesWebhook reports whether a webhook that the caller may read is also among those of one of the caller's roles.
+func (h *handlers) reachesWebhook(role auth.Principal, webhookID string) bool {
+	if role.Entries == nil { // the caller has only this role
+		return true
 	}
-	return p.Scope.Allows(auth.Admin)
+	_, err := h.opts.Webhooks.For(role.Team()).Get(webhookID)
+	return err == nil
+}
+
+// isPrunable is also true for an operator, who may not remove the webhook, so that `apply` can refuse to begin.
+func (h *handlers) isPrunable(ctx context.Context, w *webhook.Webhook) bool {
+	p := auth.From(ctx).For(auth.Operator).For(auth.Admin)
+	return w.AppliedBy == p.Team().Applier() && h.reachesWebhook(p, w.ID)
 }
 
 // webhookResponse converts a webhook for a response. Only a caller who may change the URL sees more than its host,
 // because the rest often holds a key.
 func (h *handlers) webhookResponse(ctx context.Context, w webhook.Webhook) apigen.Webhook {
-	if h.mayChangeWebhook(ctx, w.ID) {
+	editable := h.mayChangeWebhook(ctx, w.ID)
+	if editable {
 		w.URL = w.AdminURL
 	} else {
 		w.Template = ""
@@ -130,6 +142,10 @@ func (h *handlers) webhookResponse(ctx context.Context, w webhook.Webhook) apige
 		ID:                 w.ID,
 		Name:               orNull(w.Name),
 		Source:             orNull(w.Source),
+		AppliedBy:          orNull(string(w.AppliedBy)),
+		Prunable:           orNull(h.isPrunable(ctx, &w)),
+		Editable:           orNull(editable),
+		OfTeam:             orNull(w.OfTeam),
 		URL:                w.URL,
 		Format:             orNull(w.Format),
 		Template:           orNull(w.Template),

@@ -24,7 +24,10 @@ func (h *handlers) PutWorkload(
 	var wrong wire.Fields
 	wrong.Require("/subscriptions", b.Subscriptions != nil)
 	readSettings(*b, &w, &wrong)
-	opts := coordinator.DeclareOptions{DryRun: wire.Value(r.Params.DryRun), SetsSource: b.Source != nil}
+	opts := coordinator.DeclareOptions{DryRun: wire.Value(r.Params.DryRun), Source: optional(b.Source, strings.TrimSpace)}
+	if wire.Value(b.Applied) {
+		opts.AppliedBy = auth.TeamOf(ctx).Applier()
+	}
 	if text := b.IfUpdatedAt; text != nil {
 		opts.IfUpdatedAt = new(time.Time)
 		if *text != "" && opts.IfUpdatedAt.UnmarshalText([]byte(*text)) != nil {
@@ -35,7 +38,6 @@ func (h *handlers) PutWorkload(
 		return nil, err
 	}
 	w.Subscriptions = b.Subscriptions
-	w.Source = strings.TrimSpace(wire.Value(b.Source))
 	change, err := h.service.Declare(ctx, w, opts)
 	out := workload(&change.Workload)
 	out.Changes = &apigen.WorkloadChanges{
@@ -51,8 +53,13 @@ func (h *handlers) ListWorkloads(
 	ctx context.Context, r apigen.ListWorkloadsRequestObject,
 ) (apigen.ListWorkloadsResponseObject, error) {
 	list, err := h.reader.Workloads(auth.TeamOf(ctx), page(r.Params.Limit, r.Params.Cursor))
+	pruner := auth.From(ctx).For(auth.Operator)
 	show := func(w *state.Workload) apigen.ListedWorkload {
-		return apigen.ListedWorkload{Group: w.Group, Source: orNull(w.Source)}
+		team := pruner.Team()
+		return apigen.ListedWorkload{
+			Group: w.Group, Source: orNull(w.Source), AppliedBy: orNull(string(w.AppliedBy)),
+			Prunable: orNull(w.AppliedBy == team.Applier() && team.Has(w.Group)),
+		}
 	}
 	return apigen.ListWorkloads200JSONResponse{
 		Items: mapSlice(list.Items, show), NextCursor: orNull(list.NextCursor), Total: list.Total,
@@ -103,7 +110,8 @@ func workload(w *query.Workload) apigen.Workload {
 	return withSettings(apigen.Workload{
 		Warnings: warnings, Group: w.Group, Subscriptions: orEmpty(w.Subscriptions),
 		UpdatedAt: timeOrNull(w.UpdatedAt), Counts: workloadCounts(w.Counts),
-		Capacity: capacity(w.Capacity), Health: groupHealth(&w.Health), Source: orNull(w.Source),
+		Capacity: capacity(w.Capacity), Health: groupHealth(&w.Health),
+		Source: orNull(w.Source), AppliedBy: orNull(string(w.AppliedBy)),
 		Watched: orNull(w.Watched),
 	}, w.Settings())
 }

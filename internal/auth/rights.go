@@ -94,8 +94,5 @@ func findOverlap(identities []Identity) []lineError {
 
 // includes reports whether p may do all that the other principal may, in all of its groups.
 func (p Principal) includes(other Principal) bool {
-	lacksPattern := func(pattern string) bool { return !slices.Contains(p.GroupPatterns, pattern) }
-	hasGroups := other.Team().Restricted() && p.Team().HasAll(other.Groups) &&
-		!slices.ContainsFunc(other.GroupPatterns, lacksPattern)
-	return p.Scope.Allows(other.Scope) && (hasGroups || !p.Team().Restricted())
+	return p.Scope.Allows(other.Scope) && p.Team().Includes(other.Team())
 }

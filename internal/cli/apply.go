@@ -66,6 +66,9 @@ func (f *applyFlags) command(cmd *cobra.Command) *cobra.Command {
 		if err := files.readAll(slices.Concat(f.paths, more)); err != nil {
 			return err
 		}
+		if n := len(files.skipped); n > 0 {
+			f.client.streams.warnf("%s: skipped, as is any document with apiVersion and kind (%d in all)", files.skipped[0], n)
+		}
 		return f.apply(cmd.Context(), files.setup)
 	}
 	cmd.Flags().StringArrayVarP(&f.paths, "file", "f", nil,
@@ -87,12 +90,14 @@ func (f *applyFlags) apply(ctx context.Context, objects setup) error {
 	for i := range objects.workloads {
 		w := &objects.workloads[i]
 		w.request.Source = nonBlank(f.source)
+		w.request.Applied = new(true)
 		w.splitLists(ctx, f.client)
 		f.client.streams.warnOfLiterals(w.request.Subscriptions...)
 		f.client.streams.warnOfOddNames(w.request.Subscriptions...)
 	}
 	for i := range objects.webhooks {
 		objects.webhooks[i].request.Source = nonBlank(f.source)
+		objects.webhooks[i].request.Applied = new(true)
 	}
 	f.warnOfStrangeGroups(ctx, objects)
 	return applySetup(ctx, f.client, objects, f.applyOptions)
@@ -109,6 +114,6 @@ func (f *applyFlags) warnOfStrangeGroups(ctx context.Context, objects setup) {
 	for i := range objects.webhooks {
 		others = append(others, wire.Value(objects.webhooks[i].request.Groups)...)
 	}
-	others = slices.DeleteFunc(others, func(group string) bool { return declared[group] })
+	others = slices.DeleteFunc(others, func(group string) bool { return declared[group] || isPattern(group) })
 	f.client.warnOfUnknownGroups(ctx, slices.Compact(slices.Sorted(slices.Values(others)))...)
 }

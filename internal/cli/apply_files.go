@@ -4,10 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
-	"os"
-	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -77,6 +73,8 @@ type setupReader struct {
 	skipsWebhooks bool
 	// included has the files that a webhook takes a value from. In a directory, they need not declare anything.
 	included []string
+	// skipped has the positions of the documents that are meant for Kubernetes.
+	skipped []string
 }
 
 // readAll reads all paths before anything changes, and reports the mistakes of all files.
@@ -87,6 +85,9 @@ func (r *setupReader) readAll(paths []string) error {
 	var wrong []error
 	for _, path := range paths {
 		wrong = append(wrong, r.readPath(path))
+	}
+	if errors.Join(wrong...) == nil && len(r.workloads)+len(r.webhooks) == 0 {
+		return usageError("%w", r.declaresNothing(strings.Join(paths, ", ")))
 	}
 	first := map[string]origin{}
 	checkUnique := func(key, name string, o origin) {
@@ -103,7 +104,7 @@ func (r *setupReader) readAll(paths []string) error {
 		checkUnique(webhookKey, r.webhooks[i].name, r.webhooks[i].origin)
 	}
 	if err := errors.Join(wrong...); err != nil {
-		return usageError("%w", err)
+		return usageError("%w", abridgedError{err})
 	}
 	return nil
 }
@@ -113,72 +114,52 @@ func (r *setupReader) readPath(path string) error {
 	if err != nil {
 		return err
 	}
-	before := len(r.workloads) + len(r.webhooks)
+	found := func() int { return len(r.workloads) + len(r.webhooks) + len(r.skipped) }
+	before := found()
 	wrong := make([]error, len(files))
 	for i, file := range files {
 		wrong[i] = r.readFile(file)
 	}
 	for i, file := range files {
-		if slices.Contains(r.included, file) {
+		if wrong[i] != nil && slices.Contains(r.included, realPath(file)) {
 			wrong[i] = nil
 		}
 	}
-	if err := errors.Join(wrong...); err != nil || len(r.workloads)+len(r.webhooks) > before {
+	if err := errors.Join(wrong...); err != nil || found() > before {
 		return err
 	}
+	return r.declaresNothing(path)
+}
+
+func (r *setupReader) declaresNothing(path string) error {
 	if r.skipsWebhooks {
 		return fmt.Errorf("%s declares no workload", path)
 	}
 	return fmt.Errorf("%s declares no workload and no webhook", path)
 }
 
-// filesIn returns the YAML and JSON files in a directory and below it, except hidden ones. Any other path is returned
-// as it is.
-func filesIn(path string) (files []string, _ error) {
-	if info, err := os.Stat(path); err != nil || !info.IsDir() {
-		return []string{path}, nil //nolint:nilerr // reading the file reports that error
-	}
-	err := fs.WalkDir(os.DirFS(path), ".", func(name string, entry fs.DirEntry, err error) error {
-		switch isHidden := name != "." && strings.HasPrefix(entry.Name(), "."); {
-		case err != nil:
-			return fmt.Errorf("%s: %w", path, err)
-		case isHidden && entry.IsDir():
-			return fs.SkipDir
-		case isHidden || entry.IsDir():
-		case slices.Contains([]string{".yaml", ".yml", ".json"}, strings.ToLower(filepath.Ext(name))):
-			files = append(files, filepath.Join(path, name))
-		}
-		return nil
-	})
-	return files, err //nolint:wrapcheck // it names the path
-}
-
-// bareBrace finds a range or a variable in brackets or braces, where YAML takes its brace for a mapping.
-var bareBrace = regexp.MustCompile(`[\[,]\s*[\w./-]*\{\d+\.\.\d+\}|: *\{[^"'\n]*\$\{`)
-
 func (r *setupReader) readFile(file string) error {
 	text, err := readText(file, r.stdin)
 	if err != nil {
 		return err
 	}
-	for decoder := yaml.NewDecoder(strings.NewReader(text)); ; {
-		var document yaml.Node
-		switch err := decoder.Decode(&document); {
-		case errors.Is(err, io.EOF):
-			return nil
-		case err != nil && bareBrace.MatchString(text):
-			return fmt.Errorf(`%s: %w. Inside [ ] or { }, put a range or a variable in quotes: ["a-{0..3}"]`, file, err)
-		case err != nil:
-			return explainYAML(file, err)
-		}
-		if err := r.readDocument(origin{file, document.Content[0]}, text); err != nil {
-			return err
-		}
+	documents, err := parseDocuments(file, text)
+	for i := 0; err == nil && i < len(documents); i++ {
+		err = r.readDocument(origin{file, documents[i]}, text)
 	}
+	return withOddSpace(err, text)
 }
 
 func (r *setupReader) readDocument(o origin, fileText string) error {
-	isWebhook := o.index(webhookKey) >= 0
+	has := func(key string) bool { return o.index(key) >= 0 }
+	isWebhook := has(webhookKey)
+	if has("apiVersion") && has("kind") && !isWebhook && !has("group") {
+		r.skipped = append(r.skipped, o.at("kind"))
+		return nil
+	}
+	if err := checkShape(o); err != nil {
+		return err
+	}
 	switch {
 	case o.node.ShortTag() == "!!null", isWebhook && r.skipsWebhooks:
 		return nil
@@ -186,12 +167,12 @@ func (r *setupReader) readDocument(o origin, fileText string) error {
 		w, err := r.readWebhook(o)
 		r.webhooks = appendUnless(err, r.webhooks, w)
 		return err
-	case o.index("counts") >= 0 && isResponse(fileText):
+	case has("counts") && isResponse(fileText):
 		w, err := readResponse(o, fileText)
 		r.workloads = appendUnless(err, r.workloads, w)
 		return err
 	}
-	w, err := readWorkload(o, r.group)
+	w, err := r.readWorkload(o)
 	r.workloads = appendUnless(err, r.workloads, w)
 	return err
 }
@@ -201,14 +182,4 @@ func appendUnless[T any](err error, list []T, item T) []T {
 		return list
 	}
 	return append(list, item)
-}
-
-// explainYAML rewords an error of the YAML decoder for the author of the file.
-func explainYAML(file string, err error) error {
-	text := strings.NewReplacer(
-		"into []cli.subscriptionItem", "into a list: [a, b]", "into []string", "into a list: [a, b]",
-		"cannot construct !!seq into cli.workloadDocument", "this is a list; separate the objects with a line ---",
-		"cli.workloadDocument", "a workload", "map[string]string", "names with values",
-		"cannot construct", "cannot read", "construct errors: ", "", "yaml: ", "").Replace(err.Error())
-	return fmt.Errorf("%s: %s; see `coordsvc apply --help`", file, text)
 }

@@ -1,12 +1,9 @@
 package cli
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"net/http"
-	"net/url"
 	"slices"
 
 	"github.com/coordsvc/coordsvc/client/rest"
@@ -52,6 +49,9 @@ func applySetup(ctx context.Context, client *clientFlags, objects setup, opts ap
 	if err == nil && opts.prune {
 		removals, err = findRemovals(ctx, client, checked, opts)
 	}
+	if err == nil {
+		err = checkSteps(ctx, client, removals)
+	}
 	if err != nil {
 		return fmt.Errorf("nothing was changed. %w", err)
 	}
@@ -78,7 +78,10 @@ func checkSteps(ctx context.Context, client *clientFlags, steps []applyStep) err
 		}
 		return err
 	})
-	return cmp.Or(err, errors.Join(refusals...))
+	if refused := errors.Join(refusals...); err == nil && refused != nil {
+		return abridgedError{refused}
+	}
+	return err
 }
 
 // runSteps executes steps, and reports those that have succeeded in their order.
@@ -102,60 +105,4 @@ func runSteps(ctx context.Context, client *clientFlags, steps []applyStep, dryRu
 		}
 	}
 	return err
-}
-
-// removalStep removes an object that its source no longer has.
-type removalStep struct {
-	Kind string `json:"kind"`
-	Name string `json:"name"`
-	path string
-}
-
-func (*removalStep) check(context.Context, *clientFlags) error { return nil }
-
-func (*removalStep) changes() bool { return true }
-
-func (r *removalStep) execute(ctx context.Context, client *clientFlags) error {
-	if _, err := client.call(ctx, http.MethodDelete, r.path, nil); err != nil && !notFound(err) {
-		return fmt.Errorf("%s %s: %w", r.Kind, r.Name, err)
-	}
-	return nil
-}
-
-func (r *removalStep) report(client *clientFlags, tense string, result *applyResult) {
-	client.printf("%s %s %sremoved\n", r.Kind, printable(r.Name), tense)
-	result.Removed = append(result.Removed, r)
-}
-
-// findRemovals returns a step for each object of the source that no checked step keeps.
-func findRemovals(
-	ctx context.Context, client *clientFlags, checked []applyStep, opts applyOptions,
-) (steps []applyStep, _ error) {
-	kept := map[string]bool{}
-	for _, step := range checked {
-		switch s := step.(type) {
-		case *workloadStep:
-			kept[workloadPath(s.group)] = true
-		case *webhookStep:
-			kept[itemPath(webhooksPath, s.change.Webhook.ID)] = true
-		}
-	}
-	consider := func(source *string, r *removalStep) {
-		if textOr(source, "") == opts.source && !kept[r.path] {
-			steps = append(steps, r)
-		}
-	}
-	workloads, err := getAll[rest.ListedWorkload](ctx, client, "/v1/workloads", url.Values{})
-	for _, w := range workloads {
-		consider(w.value.Source, &removalStep{"workload", w.value.Group, workloadPath(w.value.Group)})
-	}
-	if err != nil || opts.onlyWorkloads {
-		return steps, err
-	}
-	webhooks, err := getAll[rest.Webhook](ctx, client, webhooksPath, url.Values{})
-	for i := range webhooks {
-		w := &webhooks[i].value
-		consider(w.Source, &removalStep{"webhook", textOr(w.Name, w.ID), itemPath(webhooksPath, w.ID)})
-	}
-	return steps, err
 }

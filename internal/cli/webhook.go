@@ -12,6 +12,8 @@ import (
 
 	"github.com/coordsvc/coordsvc/client/rest"
 	"github.com/coordsvc/coordsvc/internal/cli/parse"
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/model/wire"
 	"github.com/coordsvc/coordsvc/internal/webhook"
 )
 
@@ -103,7 +105,7 @@ func (f *webhookFlags) request(cmd *cobra.Command, client *clientFlags, to strin
 		body.EventTypes = &f.types
 	}
 	if groups := client.groupsIn(ctx, f.group); groups != nil {
-		client.warnOfUnknownGroups(ctx, groups...)
+		client.warnOfUnknownGroups(ctx, slices.DeleteFunc(slices.Clone(groups), isPattern)...)
 		body.Groups = &groups
 	}
 	return body, err
@@ -120,7 +122,7 @@ func webhookListCommand(s *streams) *cobra.Command {
 				return err
 			}
 			groups := client.groupsIn(cmd.Context(), group)
-			all = slices.DeleteFunc(all, func(w decoded[rest.Webhook]) bool { return !overlap(groups, w.value.Groups) })
+			all = slices.DeleteFunc(all, func(w decoded[rest.Webhook]) bool { return !getsAnyOf(&w.value, groups) })
 			client.printf("%s", webhookTable(all...))
 			for i := range all {
 				if reason := all[i].value.BrokenReason; reason != nil {
@@ -133,6 +135,18 @@ func webhookListCommand(s *streams) *cobra.Command {
 	cmd.Flags().StringArrayVar(&group, "group", nil, "only the webhooks that get events of these groups, as in a,b")
 	client.registerWithOutput(cmd)
 	return cmd
+}
+
+// isPattern reports whether a webhook's group looks like a pattern, which the service takes only from a team that has it.
+func isPattern(group string) bool { return strings.ContainsAny(group, "*?") }
+
+// getsAnyOf reports whether a webhook gets the events of one of some groups. No groups stand for all.
+func getsAnyOf(w *rest.Webhook, groups []string) bool {
+	reach := model.Team{Groups: w.Groups}
+	if wire.Value(w.OfTeam) {
+		reach.Patterns = w.Groups
+	}
+	return len(groups) == 0 || slices.ContainsFunc(groups, reach.Has)
 }
 
 func webhookTable(all ...decoded[rest.Webhook]) table {

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"context"
+	"fmt"
 	"net/http"
 
 	"github.com/coordsvc/coordsvc/client/rest"
@@ -40,7 +41,18 @@ func (w *webhookStep) check(ctx context.Context, client *clientFlags) error {
 	r := putWebhook(w.name, &w.request)
 	r.path += "?dry_run=true"
 	r.checkWith = ""
-	return w.send(ctx, client, r)
+	err := w.send(ctx, client, r)
+	if err == nil && w.change.Created && needsNewSecret(&w.request) && !showsSecrets(client) {
+		return &exitError{exitRefused, fmt.Errorf("%s: webhook %s needs `secret: ${HOOK_SECRET}`, because a generated "+
+			"secret would end up in a log. Make one with `echo whsec_$(openssl rand -base64 32)`, and give it to the "+
+			"receiver too", w.at(webhookKey), w.name)}
+	}
+	return err
+}
+
+// showsSecrets reports whether the output goes to a person, or to a program that has asked for it.
+func showsSecrets(client *clientFlags) bool {
+	return !client.quiet && (client.output.json || client.streams.terminal() != nil)
 }
 
 func (w *webhookStep) changes() bool { return w.change.Created || len(w.change.Changes) > 0 }

@@ -4,9 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"os"
-	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -14,6 +11,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/client/rest"
 	"github.com/coordsvc/coordsvc/internal/model/spelling"
+	"github.com/coordsvc/coordsvc/internal/model/wire"
 )
 
 // webhookKey makes a document a webhook. Its value is the webhook's name.
@@ -48,23 +46,24 @@ type webhookDocument struct {
 const webhookExample = `  webhook: chat                # its name
   url: ${SLACK_URL}
   format: slack                # or teams, pagerduty, template, ping; without it, the events as JSON
-  groups: [orders]             # the default is all groups
+  groups: [orders]             # the default is all groups, or all of your team's
 
 A webhook may also have event_types, headers, routing_key, secret, template, remind_every, concurrency,
 enabled and description. In url, headers, routing_key, secret and template, ${NAME} is an environment
-variable, ${file:PATH} the content of a file, and $$ a dollar sign.`
+variable, ${file:PATH} the content of a file, and $$ a dollar sign.
+
+Without a format, a new webhook's calls are signed with its secret. If it has none, coordsvc makes one, but
+only if it can print that to a terminal or with -o json.`
 
 func (r *setupReader) readWebhook(o origin) (webhookDeclaration, error) {
 	var doc webhookDocument
 	if err := o.node.Decode(&doc); err != nil {
 		return webhookDeclaration{}, explainYAML(o.file, err)
 	}
-	wrong := doc.check(o)
+	wrong := append(doc.check(o), r.refuseVariables(o, "groups", wire.Value(doc.Groups)...))
 	expand := func(key, text string) string {
-		value, err := r.expand(text, filepath.Dir(o.file))
-		if err != nil {
-			wrong = append(wrong, fmt.Errorf("%s: %w", o.at(key), err))
-		}
+		value, err := r.expand(o, key, text)
+		wrong = append(wrong, err)
 		return value
 	}
 	request := rest.WebhookRequest{
@@ -94,61 +93,8 @@ func (doc *webhookDocument) check(o origin) (wrong []error) {
 	if strings.TrimSpace(doc.Name) == "" {
 		wrong = append(wrong, fmt.Errorf("%s: a webhook needs its name, as in `webhook: chat`", o.at(webhookKey)))
 	}
-	if o.index("groups") < 0 {
-		return wrong
+	if o.index("groups") >= 0 && len(wire.Value(doc.Groups)) == 0 { // as when its last item was commented out
+		wrong = append(wrong, fmt.Errorf("%s: groups is empty; leave it out to get the events of all groups", o.at("groups")))
 	}
-	if doc.Groups == nil || len(*doc.Groups) == 0 { // as when its last item was commented out
-		return append(wrong, fmt.Errorf("%s: groups is empty; leave it out to get the events of all groups", o.at("groups")))
-	}
-	return append(wrong, refuseVariables(o, "groups", *doc.Groups...))
-}
-
-func refuseVariables(o origin, key string, values ...string) error {
-	if strings.Contains(strings.Join(values, " "), "${") {
-		return fmt.Errorf("%s: %s cannot have a variable", o.at(key), key)
-	}
-	return nil
-}
-
-// unclosedVariable matches what os.Expand would drop without a word.
-var unclosedVariable = regexp.MustCompile(`\$\{([^}]*$|\})`)
-
-// expand replaces the variables and the files in a value. An empty variable counts as missing, because that is what
-// pipelines pass for an unknown secret.
-func (r *setupReader) expand(text, directory string) (string, error) {
-	var wrong []error
-	if unclosedVariable.MatchString(strings.ReplaceAll(text, "$$", "")) {
-		wrong = append(wrong, errors.New("write a variable as ${NAME}, and a dollar sign as $$"))
-	}
-	expanded := os.Expand(text, func(name string) string {
-		if name == "$" {
-			return name
-		}
-		value, err := r.lookUp(name, directory)
-		wrong = append(wrong, err)
-		return value
-	})
-	return strings.TrimSpace(expanded), errors.Join(wrong...)
-}
-
-func (r *setupReader) lookUp(name, directory string) (string, error) {
-	path, isFile := strings.CutPrefix(name, "file:")
-	if !isFile {
-		value := strings.TrimSpace(r.getenv(name))
-		if value == "" {
-			return "", fmt.Errorf("the variable %s is not set, or is empty", name)
-		}
-		return value, nil
-	}
-	path = strings.TrimSpace(path)
-	if !filepath.IsAbs(path) {
-		path = filepath.Join(directory, path)
-	}
-	r.included = append(r.included, path)
-	text, err := readText(path, strings.NewReader(""))
-	text = strings.TrimSpace(text)
-	if err == nil && text == "" {
-		err = fmt.Errorf("%s is empty", path)
-	}
-	return text, err
+	return wrong
 }

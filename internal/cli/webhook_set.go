@@ -9,6 +9,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/client/rest"
 	"github.com/coordsvc/coordsvc/internal/cli/parse"
+	"github.com/coordsvc/coordsvc/internal/model"
 )
 
 // sendingFlags holds the flags for a webhook's delivery settings.
@@ -84,6 +85,10 @@ func webhookSetCommand(s *streams) *cobra.Command {
 				return err
 			}
 			client.printf("%s", webhookTable(changed))
+			if w := &changed.value; body.Source == nil {
+				s.warnOfApply(args[0],
+					model.Origin{Source: textOr(w.Source, ""), AppliedBy: model.Applier(textOr(w.AppliedBy, ""))})
+			}
 			return client.printJSON(changed)
 		},
 	}

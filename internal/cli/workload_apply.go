@@ -55,7 +55,15 @@ func (w *workloadStep) check(ctx context.Context, client *clientFlags) (err erro
 func (w *workloadStep) changes() bool {
 	return w.before.UpdatedAt == nil || len(w.settings) > 0 ||
 		!slices.Equal(w.before.Subscriptions, w.after.value.Subscriptions) ||
-		textOr(w.before.Source, "") != textOr(w.after.value.Source, "")
+		len(w.originChanges()) > 0
+}
+
+func (w *workloadStep) originChanges() []changedSetting {
+	after := &w.after.value
+	return slices.DeleteFunc([]changedSetting{
+		{w.group, "source", textOr(w.before.Source, "null"), textOr(after.Source, "null")},
+		{w.group, "applied_by", textOr(w.before.AppliedBy, "null"), textOr(after.AppliedBy, "null")},
+	}, func(c changedSetting) bool { return c.From == c.To || w.before.UpdatedAt == nil })
 }
 
 func (w *workloadStep) execute(ctx context.Context, client *clientFlags) error {
@@ -76,12 +84,8 @@ func (w *workloadStep) report(client *clientFlags, tense string, result *applyRe
 		return
 	}
 	client.printf("%s %sdeclared\n", w.group, tense)
-	for _, c := range w.settings {
-		client.printf("  %s changes from %s to %s\n", c.Setting, c.From, c.To)
-	}
-	if from, to := textOr(w.before.Source, "null"), textOr(w.after.value.Source, "null"); w.before.UpdatedAt != nil &&
-		from != to {
-		client.printf("  source changes from %s to %s\n", printable(from), printable(to))
+	for _, c := range slices.Concat(w.settings, w.originChanges()) {
+		client.printf("  %s changes from %s to %s\n", c.Setting, printable(c.From), printable(c.To))
 	}
 	printChanges(client, &w.after.value)
 }

@@ -40,8 +40,7 @@ func (n *subscriptionItem) UnmarshalYAML(node *yaml.Node) error {
 	return node.Decode(&n.text)
 }
 
-// readWorkload reads one document. group is for a document that names none.
-func readWorkload(o origin, group string) (declaration, error) {
+func (r *setupReader) readWorkload(o origin) (declaration, error) {
 	var doc workloadDocument
 	if err := o.node.Decode(&doc); err != nil {
 		return declaration{}, explainYAML(o.file, err)
@@ -53,13 +52,14 @@ func readWorkload(o origin, group string) (declaration, error) {
 	if err != nil {
 		return declaration{}, explainYAML(o.file, err)
 	}
-	doc.Group = cmp.Or(strings.TrimSpace(doc.Group), group)
+	doc.Group = cmp.Or(strings.TrimSpace(doc.Group), r.group)
 	if doc.Group == "" || doc.Subscriptions == nil {
 		return declaration{}, fmt.Errorf("%s: each workload needs group and subscriptions, which may be []", o.at("group"))
 	}
 	w := doc.declaration(settings)
 	w.origin = o
-	return w, refuseVariables(o, "group", w.group)
+	return w, cmp.Or(r.refuseVariables(o, "group", w.group),
+		r.refuseVariables(o, "subscriptions", w.request.Subscriptions...))
 }
 
 func (doc *workloadDocument) declaration(settings rest.WorkloadRequest) declaration {

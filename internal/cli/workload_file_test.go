@@ -14,7 +14,7 @@ import (
 
 // readWorkloads returns the workloads of a file, without their origins.
 func readWorkloads(text string) ([]declaration, error) {
-	r := setupReader{stdin: strings.NewReader(text)}
+	r := setupReader{stdin: strings.NewReader(text), getenv: func(string) string { return "" }}
 	err := r.readAll([]string{"-"})
 	for i := range r.workloads {
 		r.workloads[i].origin = origin{}
@@ -65,7 +65,7 @@ func TestReadWorkloads_NamesTheMistake(t *testing.T) {
 		group + "z: 1\na: 2\n":                  "line 3: there is no setting z\nline 4: there is no setting a",
 		group + "alert_after: [1s]\n":           "is not a duration such as 30s",
 		group + "place: maybe\n":                "line 3: cannot read !!str `maybe` into bool",
-		group + "place: no\nplace: no\n":        `"place" already defined`,
+		group + "place: no\nplace: no\n":        "line 4: place appears twice",
 		group + "alert_after_seconds: 30\n":     "did you mean alert_after?",
 		`{"group":"g","counts":{},"alert":1}`:   `unknown field "alert"`,
 		"- group: g\n":                          "separate the objects with a line ---",

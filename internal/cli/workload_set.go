@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"maps"
@@ -26,7 +27,8 @@ func workloadSetCommand(s *streams) *cobra.Command {
 		Args: cobra.MinimumNArgs(2),
 		Long: `Change some settings of a group's workload, and keep the others and its subscriptions. A group without a
 workload gets one. KEY= restores a setting's default, and apply --help lists the settings.
-If you keep the workload in a file, add the setting there too, because apply replaces all settings.`,
+If you keep the workload in a file, add the setting there too, because apply replaces all settings.
+source=NAME moves the workload to another --source of apply.`,
 		Example: "  coordsvc workload set images shared_subscriptions=true heartbeat_timeout=1m",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			group := args[0]
@@ -70,11 +72,19 @@ func changeSettings(ctx context.Context, client *clientFlags, group string, chan
 	if err := applySetup(ctx, client, objects, applyOptions{dryRun: dryRun}); err != nil {
 		return err
 	}
-	if request.Source != nil {
-		client.streams.warnf("%s comes from the files of %s; make this change there too, or the next apply undoes it",
-			group, printable(*request.Source))
+	if _, moves := changes["source"]; !moves {
+		appliedBy, _ := settings["applied_by"].(string)
+		client.streams.warnOfApply(group, model.Origin{Source: textOr(request.Source, ""), AppliedBy: model.Applier(appliedBy)})
 	}
 	return nil
+}
+
+// warnOfApply is for a command that has changed an object by hand.
+func (s *streams) warnOfApply(name string, o model.Origin) {
+	if o.IsManaged() {
+		s.warnf("%s comes from the files of %s; make this change there too, or the next apply undoes it",
+			printable(name), printable(cmp.Or(o.Source, "`coordsvc apply`")))
+	}
 }
 
 // readAssignments parses KEY=VALUE arguments, and returns the values by their keys in the API. nil resets a setting to
@@ -88,6 +98,10 @@ func readAssignments(args []string) (map[string]any, error) {
 			return nil, usageError("%q is not KEY=VALUE, such as alert_after=2m", arg)
 		}
 		key = strings.ReplaceAll(strings.ToLower(strings.TrimSpace(key)), "-", "_")
+		if key == "source" {
+			changes[key] = strings.TrimSpace(text)
+			continue
+		}
 		i := slices.IndexFunc(all, func(s model.GroupSetting) bool { return s.Key == key })
 		if key == "group" || key == "subscriptions" {
 			return nil, usageError("change %s with `coordsvc workload apply`", key)

@@ -81,8 +81,10 @@ func (c *Coordinator) storeShutdown(ctx context.Context, n *model.Shutdown) (rep
 	name := state.Name(n.Group, n.InstanceID)
 	// A later heartbeat must not be merged into an earlier one, and so overtake the notification.
 	c.reports.stopMerging(repeatKey{n.Group, n.InstanceID, n.Incarnation})
+	metadata := model.MaskSecretsInJSON(n.Metadata)
 	done, err := commitDetached(ctx, c, n.Group, func(d *state.Draft) (result, error) {
 		notice := *n
+		notice.Metadata = metadata
 		if !notice.HasInFlight {
 			notice.InFlightCount = c.monitor.Presence.Newest(name).InFlightCount
 		}

@@ -2,11 +2,13 @@ package coordinator
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/model/ranges"
+	"github.com/coordsvc/coordsvc/internal/model/spelling"
 	"github.com/coordsvc/coordsvc/internal/query"
 	"github.com/coordsvc/coordsvc/internal/rules/placement"
 	"github.com/coordsvc/coordsvc/internal/state"
@@ -25,13 +27,26 @@ type DeclareOptions struct {
 	DryRun bool
 	// IfUpdatedAt makes the write conditional. See placement.CheckUnchanged.
 	IfUpdatedAt *time.Time
-	// SetsSource replaces the workload's source too.
-	SetsSource bool
+	// Source and AppliedBy are the arguments of model.Origin.After.
+	Source    *string
+	AppliedBy model.Applier
+}
+
+// originAfter returns the origin that a declaration gives to a workload. Only a caller who has read the workload may
+// move it to another source.
+func (o *DeclareOptions) originAfter(old *model.Workload) (model.Origin, error) {
+	if o.Source != nil && old.Refuses(*o.Source) && o.IfUpdatedAt == nil {
+		return old.Origin, model.Invalid("/source", fmt.Sprintf("is %q, so other files declare this workload; "+
+			"to move it, remove it from those files, and run `coordsvc workload set %s source=%s`",
+			old.Source, spelling.ShellWord(old.Group), spelling.ShellWord(*o.Source)))
+	}
+	return old.After(o.Source, o.AppliedBy), nil
 }
 
 // Declare replaces a group's workload.
 func (c *Coordinator) Declare(ctx context.Context, w model.Workload, opts DeclareOptions) (WorkloadChange, error) {
 	w.Subscriptions = model.RemoveDuplicates(w.Subscriptions)
+	w.Origin = w.After(opts.Source, "") // for the check of its length
 	if err := c.opts.Limits.CheckWorkload(&w); err != nil {
 		return WorkloadChange{}, err
 	}
@@ -44,19 +59,22 @@ func (c *Coordinator) Declare(ctx context.Context, w model.Workload, opts Declar
 		Added:   slices.DeleteFunc(after, func(name string) bool { return had[name] }),
 		Removed: slices.DeleteFunc(before, func(name string) bool { return has[name] }),
 	}
-	keepSource := func(s *state.State) {
-		if !opts.SetsSource {
-			w.Source = s.Workloads.Of(w.Group).Source
-		}
+	setOrigin := func(s *state.State) (err error) {
+		w.Origin, err = opts.originAfter(new(s.Workloads.Of(w.Group)))
+		return err
 	}
 	if opts.DryRun {
-		keepSource(v)
-		var err error
+		err := setOrigin(v)
+		if err != nil {
+			return WorkloadChange{}, err
+		}
 		change.Workload, change.Moves, err = c.reader.Preview(v, &w)
 		return change, err
 	}
 	err := c.changeIn(ctx, w.Group, func(d *state.Draft) error {
-		keepSource(&d.State)
+		if err := setOrigin(&d.State); err != nil {
+			return err
+		}
 		if opts.IfUpdatedAt != nil {
 			if err := placement.CheckUnchanged(d, &w, *opts.IfUpdatedAt); err != nil {
 				return err

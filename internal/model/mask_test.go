@@ -1,6 +1,8 @@
 package model
 
 import (
+	"encoding/json"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -24,15 +26,49 @@ func TestMaskSecrets(t *testing.T) {
 		{`{"url":"https:\/\/ann:s3cret@h\/x"}`, `{"url":"https:\/\/***@h\/x"}`},
 		{"redis://ann:123456@cache", "redis://***@cache"},
 		{"Server=db;Pwd=s3cret;", "Server=db;Pwd=***;"},
+		{"Command 'PGPASSWORD=swordfish psql -h db' failed", "Command 'PGPASSWORD=*** psql -h db' failed"},
+		{`DB_PASSWORD="two words" STRIPE_KEY=sk_1 api-key=abc`, `DB_PASSWORD="***" STRIPE_KEY=*** api-key=***`},
+		{"Config(user='ann', client_secret='s3cret')", "Config(user='ann', client_secret='***')"},
+		{`Invalid header value b'Bearer swordfish\n'`, `Invalid header value b'Bearer ***\n'`},
+		{"{'Authorization': 'Basic YW5uOng='}", "{'Authorization': 'Basic ***'}"},
+		{"{'user': 'ann', 'password': 'two words'}", "{'user': 'ann', 'password': '***'}"},
+		{`{"accessToken":"abc","password": 1234}`, `{"accessToken":"***","password": ***}`},
+		{`"{\"password\":\"s3cret\"}"`, `"{\"password\":\"***\"}"`},
+		{`{"password"=>"s3cret"} { token: 'abc' }`, `{"password"=>"***"} { token: '***' }`},
+		{"{User:ann Password:swordfish Port:1}", "{User:ann Password:*** Port:1}"},
+		{"user: ann\n  password: swordfish\nport: 1", "user: ann\n  password: ***\nport: 1"},
+		{"sent X-Api-Key: a1b2c3 to it", "sent X-Api-Key: *** to it"},
+		{"['mysql', '--password', 'swordfish'] --token t0ken", "['mysql', '--password', '***'] --token ***"},
+		{"cut off: {'password': 'sword", "cut off: {'password': '***"},
 	} {
 		assert.Equal(t, c[1], MaskSecrets(c[0]))
 	}
 	for _, text := range []string{
 		"", "KeyError: 'after'", "no route to http://db:5432", "refused (http://db:5432).", "http://[::1]:80",
 		"see https://social.example/@ann, or mail ann@example.com", "why? n=3 & m=4", "https://a.example:8443/@ann",
+		"duplicate primary key=17", "Key (id)=(17) already exists", "routing_key=orders", "stale fencing_token=17",
+		"KeyError: 'password'", "invalid token: expired", "unexpected token: }", "the Bearer token is missing",
+		`password authentication failed for user "ann"`, "--password is required", "max_tokens=100", "at token.go:17",
 	} {
 		assert.Equal(t, text, MaskSecrets(text))
 	}
+}
+
+func TestMaskSecretsInJSON_ChangesOnlyTheSecrets(t *testing.T) {
+	t.Parallel()
+	const text = `{"dsn" : "redis:\/\/:s3cret@cache", "id": 12345678901234567890, "a=b:c": [{"db_password": "x y z"}, "\u00e9"]}`
+	want := strings.NewReplacer(`\/\/:s3cret`, "//***", "x y z", "***").Replace(text)
+	assert.Equal(t, want, string(MaskSecretsInJSON([]byte(text))))
+	assert.Nil(t, MaskSecretsInJSON(nil))
+}
+
+func FuzzMaskSecretsInJSON(f *testing.F) {
+	f.Add(`{"token": "a", "b": ["password=c", 1]}`)
+	f.Fuzz(func(t *testing.T, text string) {
+		if json.Valid([]byte(text)) {
+			assert.True(t, json.Valid(MaskSecretsInJSON([]byte(text))))
+		}
+	})
 }
 
 func FuzzMaskSecrets(f *testing.F) {

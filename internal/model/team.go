@@ -35,6 +35,14 @@ func (t Team) HasAll(groups []string) bool {
 	return !slices.ContainsFunc(groups, func(group string) bool { return !t.Has(group) })
 }
 
+// Includes reports whether the team may access each group of another, including those that don't exist yet.
+func (t Team) Includes(other Team) bool {
+	lacks := func(pattern string) bool {
+		return !slices.ContainsFunc(t.Patterns, func(own string) bool { return glob.Covers(own, pattern) })
+	}
+	return !t.Restricted() || other.Restricted() && t.HasAll(other.Groups) && !slices.ContainsFunc(other.Patterns, lacks)
+}
+
 // Names returns the groups, and then the patterns.
 func (t Team) Names() []string { return slices.Concat(t.Groups, t.Patterns) }
 

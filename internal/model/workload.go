@@ -12,6 +12,8 @@ import (
 
 // Workload declares what should run in a group.
 type Workload struct {
+	Origin
+
 	Overrides
 
 	Group string `json:"group"`
@@ -41,8 +43,6 @@ type Workload struct {
 	StopWhenCutOff bool `json:"stop_when_cut_off,omitempty"`
 	// LogsURL is the template for a link to the logs of a run, or "": see LogsOf.
 	LogsURL string `json:"logs_url,omitempty"`
-	// Source names the set of files that the workload comes from, or is "" if it was made by hand.
-	Source string `json:"source,omitempty"`
 }
 
 // DefaultWorkload applies to a group that declares none.

@@ -5,4 +5,9 @@ package state
 //
 // Call addWarning for a feature, unless the baseline would lose data, leak it, or run work twice. Only then call
 // addBlocker, because the baseline's replicas exit on such a store, even in the middle of a rollback.
-func (*State) registerFeatures() {}
+func (s *State) registerFeatures() {
+	addWarning(&s.Webhooks.Table, "webhook-group-patterns",
+		"It sends a team's webhook only the events of the groups that the webhook names. Let the team add its "+
+			"groups by name, beside the pattern.",
+		func(w *Webhook) bool { return len(w.GroupPatterns) > 0 })
+}

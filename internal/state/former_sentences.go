@@ -29,4 +29,7 @@ func (w *Webhook) afterLoad() {
 	case w.DisabledReason == "disabled by request":
 		w.DisabledBy = DisabledByRequest
 	}
+	if len(w.GroupPatterns) > 0 { // an older release keeps a pattern when it removes its example from Groups
+		w.SetGroups(w.GroupList(), w.GroupPatterns)
+	}
 }

@@ -5,14 +5,18 @@ import (
 	"fmt"
 	"iter"
 	"math"
+	"slices"
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/model/glob"
 	"github.com/coordsvc/coordsvc/internal/state/table"
 )
 
 // Webhook is an HTTP endpoint that receives events. Its secrets cannot be hashed, because signing needs them.
 type Webhook struct {
+	model.Origin
+
 	ID             string            `json:"id"`
 	URL            string            `json:"url"`
 	EventTypes     []string          `json:"event_types"`
@@ -26,9 +30,11 @@ type Webhook struct {
 	CreatedAt      time.Time         `json:"created_at" clock:"fixed"`
 	UpdatedAt      time.Time         `json:"updated_at" clock:"fixed"`
 	Secret         string            `json:"secret"`
-	// Name is unique for the webhook's owner, or "". Source is as in a workload.
-	Name   string `json:"name,omitempty"`
-	Source string `json:"source,omitempty"`
+	// GroupPatterns give a team's webhook the team's future groups too. Groups has an example of each pattern, so it is
+	// never empty, which would mean all groups, and Owner always finds a name that the team may access.
+	GroupPatterns []string `json:"group_patterns,omitempty"`
+	// Name is unique for the webhook's owner, or "".
+	Name string `json:"name,omitempty"`
 	// Format names the kind of chat or pager, and is "" for a receiver of raw JSON events. RoutingKey is the secret key
 	// of a PagerDuty integration.
 	Format     Format `json:"format,omitempty"`
@@ -85,6 +91,43 @@ func (w *Webhook) Owner() string {
 		return ""
 	}
 	return w.Groups[0]
+}
+
+// Reach returns the groups whose events the webhook gets. A team's webhook never reaches all groups.
+func (w *Webhook) Reach() model.Team {
+	if w.OfTeam && len(w.Groups) == 0 {
+		return model.NoGroups()
+	}
+	return model.Team{Groups: w.Groups, Patterns: w.GroupPatterns}
+}
+
+// MayBeManagedBy reports whether a team may see and change the webhook. It may not if the service's admin has
+// registered it, even for the team's groups, because the team could change its URL and receive its secret headers.
+func (w *Webhook) MayBeManagedBy(team model.Team) bool {
+	return !team.Restricted() || w.Owner() != "" && team.Includes(w.Reach())
+}
+
+// SetGroups stores a list of groups. Those of its items that are among the given patterns are patterns.
+func (w *Webhook) SetGroups(list, patterns []string) {
+	w.Groups, w.GroupPatterns = nil, nil
+	for _, item := range model.RemoveDuplicates(list) {
+		if slices.Contains(patterns, item) {
+			w.GroupPatterns = append(w.GroupPatterns, item)
+			item = glob.Example(item)
+		}
+		w.Groups = append(w.Groups, item)
+	}
+}
+
+// GroupList returns the list that was given to SetGroups.
+func (w *Webhook) GroupList() []string {
+	list := slices.Clone(w.Groups)
+	for _, pattern := range w.GroupPatterns {
+		if i := slices.Index(list, glob.Example(pattern)); i >= 0 {
+			list[i] = pattern
+		}
+	}
+	return list
 }
 
 // Format selects the message format of a webhook, such as Slack's.
@@ -196,9 +239,12 @@ type Attempt struct {
 	At         time.Time     `json:"at"`
 	Status     int           `json:"status,omitempty"`
 	Duration   time.Duration `json:"duration_ns"`
-	Response   string        `json:"response,omitempty"`
 	Error      string        `json:"error,omitempty"`
 	RetryAfter time.Duration `json:"retry_after_ns,omitempty"`
+	// Response is only for those who may edit the webhook. Store format 8 has it in ResponseOfFormat8 instead, which
+	// that release shows to every viewer.
+	Response          string `json:"private_response,omitempty"`
+	ResponseOfFormat8 string `json:"response,omitempty"`
 	// To is the public part of the URL that was called, and URLNumber the webhook's at that time. Older attempts have
 	// neither.
 	To        string `json:"to,omitempty"`
@@ -209,6 +255,14 @@ type Attempt struct {
 	Rejected bool `json:"rejected,omitempty"`
 	// TimedOut is true if the receiver may have acted on it, although no response came.
 	TimedOut bool `json:"timed_out,omitempty"`
+}
+
+func (r *Delivery) afterLoad() {
+	for i := range r.Attempts {
+		if a := &r.Attempts[i]; a.ResponseOfFormat8 != "" {
+			a.Response, a.ResponseOfFormat8 = a.ResponseOfFormat8, ""
+		}
+	}
 }
 
 // LastAttempt returns the most recent attempt, or the zero value if there was none.

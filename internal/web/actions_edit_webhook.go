@@ -28,10 +28,10 @@ const listSeparator = ", "
 func (f *form) askEditWebhook() (*confirmation, error) {
 	q, w, err := f.webhookConfirmation("Save", "Edit {}", "Its pending deliveries use the new settings.")
 	q.seen = digest(w.ID)
-	q.Facts = nil
+	q.Facts = []views.Fact{fact("Belongs to", when(w.OfTeam, webhookOwner(w)))}
 	isBroken := !w.Enabled && !w.BrokenSince.IsZero()
 	q.Effects = append(q.Effects, nodes(when(isBroken, "Saving enables the webhook again."))...)
-	q.Warnings = nodes(textf("The files of {} have this webhook, so their next apply undoes your change.", w.Source))
+	q.Warnings = warnOfApply(w)
 	q.Fields = f.webhookFields(w)
 	f.keepOnlyEdits(q)
 	q.do = func(ctx context.Context) (outcome, error) {
@@ -64,7 +64,7 @@ func (f *form) webhookFields(w *webhook.Webhook) []views.Field {
 			Hint: "Types or families with commas between them, such as subscription.*", Required: true, Max: "8192",
 		}, views.Field{
 			Name: paramGroups, Label: "Groups", Value: strings.Join(w.Groups, listSeparator),
-			Hint: "Names with commas between them, or nothing for all groups", Max: "65536",
+			Hint: f.groupsHint(w), Max: "65536",
 		})
 	}
 	for _, header := range slices.Sorted(maps.Keys(w.Headers)) {
@@ -73,11 +73,24 @@ func (f *form) webhookFields(w *webhook.Webhook) []views.Field {
 			Hint: "Replace the hidden value, or clear the field to remove the header.", Max: "8192",
 		})
 	}
-	return append(fields,
+	fields = append(fields,
 		views.Field{Name: paramHeaderName, Label: "Name of a new header", Placeholder: "Authorization", Max: "255"},
-		views.Field{Name: paramHeaderValue, Label: "Its value", Max: "8192"},
-		views.Field{Name: paramName, Label: "Name", Value: w.Name, Hint: "For commands and files", Max: "255"},
-		views.Field{Name: paramDescription, Label: "Description", Value: w.Description, Max: "1024"})
+		views.Field{Name: paramHeaderValue, Label: "Its value", Max: "8192"})
+	if !w.IsManaged() { // the next apply would add a second webhook under the old name
+		fields = append(fields,
+			views.Field{Name: paramName, Label: "Name", Value: w.Name, Hint: "For commands and files", Max: "255"})
+	}
+	return append(fields, views.Field{Name: paramDescription, Label: "Description", Value: w.Description, Max: "1024"})
+}
+
+func (f *form) groupsHint(w *webhook.Webhook) string {
+	switch {
+	case !w.OfTeam:
+		return "Names with commas between them, or nothing for all groups"
+	case f.reader.isLimited():
+		return "Names with commas between them, or nothing for all of your team's groups"
+	}
+	return "You can remove groups, but only the team can add one."
 }
 
 // keepOnlyEdits removes the fields from the submission that the user has left as they were. If somebody else has
@@ -109,7 +122,7 @@ func (f *form) webhookPatch(w *webhook.Webhook) webhook.Patch {
 	return webhook.Patch{
 		URL: f.edited(paramURL), RoutingKey: f.edited(paramRoutingKey), Template: f.edited(paramTemplate),
 		EventTypes: f.editedList(paramTypes), Groups: f.editedList(paramGroups), Headers: f.editedHeaders(w),
-		Name: f.edited(paramName), Description: f.edited(paramDescription),
+		Name: pick(w.IsManaged(), nil, f.edited(paramName)), Description: f.edited(paramDescription),
 	}
 }
 
@@ -149,6 +162,7 @@ func (f *form) askRemoveWebhook() (*confirmation, error) {
 	q, w, err := f.webhookConfirmation("Remove", "Remove {}?",
 		"It is not called any more, and its pending deliveries are dropped.", "This cannot be undone.")
 	q.Danger = true
+	q.Warnings = warnOfApply(w)
 	q.do = func(ctx context.Context) (outcome, error) {
 		out := successOutcome("The webhook is removed")
 		out.to = f.at("/webhooks").String()

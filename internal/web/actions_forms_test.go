@@ -194,3 +194,18 @@ func TestAskEditWebhook_ChangesOnlyWhatWasTyped(t *testing.T) {
 		assert.Equal(t, []string{want, "remove wh_1"}, s.deeds.list)
 	}
 }
+
+func TestWarnOfApply_IsInEachDialogThatChangesAManagedWebhook(t *testing.T) {
+	for _, origin := range []model.Origin{{}, {AppliedBy: model.AppliedByAdmin}, {Source: "shop"}} {
+		s := hooked()
+		s.hooks.endpoints[0].Origin = origin
+		h := site1(t, s)
+		for _, action := range []string{"edit-webhook", "remove-webhook", "disable", "rotate-secret"} {
+			page := get(t, h, "/actions/"+action+"?webhook=wh_1").Body.String()
+			assert.Equal(t, origin.IsManaged(), strings.Contains(page, "next apply undoes"), "%s: %v", action, origin)
+		}
+		_, form := asked(t, get(t, h, "/actions/edit-webhook?webhook=wh_1").Body.String())
+		assert.Equal(t, !origin.IsManaged(), form.Has(paramName), origin)
+		assert.Equal(t, origin.IsManaged(), strings.Contains(get(t, h, "/webhooks").Body.String(), "from a file"), origin)
+	}
+}

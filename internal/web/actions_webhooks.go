@@ -3,6 +3,7 @@ package web
 import (
 	"cmp"
 	"context"
+	"slices"
 
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/state"
@@ -17,9 +18,16 @@ func (f *form) webhookConfirmation(button, title string, effects ...any) (*confi
 	q.Effects = nodes(effects...)
 	q.Facts = []views.Fact{
 		fact("URL", when(w.Name != "", name(f.urlOf(&w)))),
+		fact("Belongs to", when(w.OfTeam, webhookOwner(&w))),
 		fact("State", f.endpointState(&w)), fact("Pending", w.Counts.Pending), fact("Description", name(w.Description)),
 	}
 	return q, &w, nameNotFound(err, "webhook")
+}
+
+// warnOfApply returns the warning for a dialog that changes a webhook, or nil if no file manages it.
+func warnOfApply(w *webhook.Webhook) []node {
+	return nodes(when(w.IsManaged(), textf("This webhook is managed by {}. The next apply undoes this change, "+
+		"unless you also make it in the file.", managerOf(w.Origin))))
 }
 
 func (f *form) askTest() (*confirmation, error) {
@@ -52,6 +60,8 @@ func (f *form) askRotate() (*confirmation, error) {
 			w.OldSecretExpiresAt.After(f.Now()),
 			"The previous secret is still valid. Rotating now revokes it immediately.",
 		),
+		when(w.IsManaged(), textf("This webhook is managed by {}. If its file has a secret, the next apply undoes "+
+			"this change.", managerOf(w.Origin))),
 	)
 	q.do = func(ctx context.Context) (outcome, error) {
 		overlap, err := f.duration(paramOverlap)
@@ -87,6 +97,7 @@ func (f *form) askDisable() (*confirmation, error) {
 func (f *form) switchWebhook(q *confirmation, w *webhook.Webhook, on bool) *confirmation {
 	result := pick(on, "The webhook is enabled", "The webhook is disabled")
 	q.Danger = !on
+	q.Warnings = warnOfApply(w)
 	q.noChangeMessage = pick(on && w.Enabled || !on && !mayDisable(w), result, "")
 	q.do = func(ctx context.Context) (outcome, error) {
 		_, err := f.Webhooks.Patch(ctx, w.ID, webhook.Patch{Enabled: &on})
@@ -95,13 +106,16 @@ func (f *form) switchWebhook(q *confirmation, w *webhook.Webhook, on bool) *conf
 	return q
 }
 
-const retryEffect = "A retry is due at once, with a fresh schedule. It keeps its id, so the receiver can detect a duplicate."
+const (
+	retryEffect = "A retry is due at once, with a fresh schedule. It keeps its id, so the receiver can detect a duplicate."
+	retryOrder  = "Earlier events about the same work are sent first."
+)
 
 func (f *form) askRetry() (*confirmation, error) {
 	d, err := f.Webhooks.Delivery(f.values.Get(paramMessage))
 	w, gone := f.Webhooks.Get(d.WebhookID)
 	q := newConfirmation("Retry now", textf("Deliver {} again?", string(d.EventType)), d.ID, d.Status())
-	q.Effects = nodes(retryEffect)
+	q.Effects = nodes(retryEffect, retryOrder)
 	q.Facts = []views.Fact{
 		fact(
 			"To",
@@ -127,7 +141,7 @@ func (f *form) askRetryAll() (*confirmation, error) {
 		"Retry all dead",
 		"Retry the dead deliveries of {}?",
 		retryEffect,
-		"They may arrive out of order.",
+		retryOrder,
 	)
 	if err != nil {
 		return nil, err
@@ -143,6 +157,7 @@ func (f *form) askRetryAll() (*confirmation, error) {
 	} else if len(dead.Items) == 0 {
 		q.noChangeMessage = "No delivery is dead"
 	}
+	slices.Reverse(dead.Items) // the oldest first
 	c := selection[state.Delivery]{
 		noun: "delivery", nouns: "deliveries", list: dead.Items,
 		names: func(d *state.Delivery) (string, string, node) { return "", d.ID, nil },

@@ -209,7 +209,7 @@ func (p *screen) groupSettings(w *query.Board) node {
 		}
 	}
 	facts = append(facts, fact("heartbeat_timeout", when(g.HeartbeatTimeout > 0, durationText(g.HeartbeatTimeout))),
-		fact("Changed", p.clock(w.UpdatedAt)))
+		fact("Managed by", managerOf(declared.Origin)), fact("Changed", p.clock(w.UpdatedAt)))
 	return block("panel detail", section("Settings",
 		when(w.UpdatedAt.IsZero(), block("text dim", "No workload is declared, so these are the defaults.")),
 		join("", each(w.Warnings, func(text string) node { return block("text late", name(capitalise(text))) })),

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/rules/notify"
 	"github.com/coordsvc/coordsvc/internal/state"
 	"github.com/coordsvc/coordsvc/internal/web/views"
@@ -29,7 +30,8 @@ func (p *screen) webhooks() []node {
 			return row(
 				elementID("w", w.ID),
 				all(p.linkTo(p.endpointAt(w.ID), name(p.urlOf(w))),
-					subline(name(cmp.Or(w.Name, w.ID)), w.Format, name(w.Description))),
+					subline(name(cmp.Or(w.Name, w.ID)), w.Format, name(w.Description)),
+					span("flag", when(w.OfTeam, "a team's")), span("flag", when(w.IsManaged(), "from a file"))),
 				p.endpointState(
 					w,
 				),
@@ -79,6 +81,19 @@ func (p *screen) urlOf(w *webhook.Webhook) string {
 		return w.URL
 	}
 	return u.Scheme + "://" + u.Host + u.Path
+}
+
+// webhookOwner says whose webhook it is. A team has no name, so its groups stand for it.
+func webhookOwner(w *webhook.Webhook) node {
+	if !w.OfTeam {
+		return textf("the service's admin")
+	}
+	return cmp.Or(textf("the team of {}", joinFirst(w.Groups, namesShown)), textf("a team"))
+}
+
+// managerOf names the command that manages a workload or a webhook. It returns nil for one that was made by hand.
+func managerOf(o model.Origin) node {
+	return when(o.IsManaged(), span("command", "coordsvc apply", textf("--source {}", o.Source)))
 }
 
 func (v view) endpointAt(id string) view { return v.at("/webhooks/" + url.PathEscape(id)) }
@@ -138,7 +153,8 @@ func (p *screen) endpoint() []node {
 			),
 			views.Facts(
 				fact("Id", name(w.ID)),
-				fact("Applied from", name(w.Source)),
+				fact("Belongs to", webhookOwner(&w)),
+				fact("Managed by", managerOf(w.Origin)),
 				fact("Pending", w.Counts.Pending),
 				fact("Delivered", w.Counts.Delivered),
 				fact(
@@ -226,6 +242,7 @@ func (p *screen) delivery() []node {
 		return nil
 	}
 	p.setRecordTitle(string(d.EventType), "All deliveries of this webhook", p.endpointAt(w.ID))
+	showsResponses := p.mayDoTo("edit-webhook", paramWebhook, w.ID) // they often repeat a secret of the request
 	var attempts []node
 	for _, a := range slices.Backward(d.Attempts) {
 		hint := strings.TrimLeft(strings.TrimPrefix(a.Error, "the receiver answered "+strconv.Itoa(a.Status)), ":;, ")
@@ -238,7 +255,7 @@ func (p *screen) delivery() []node {
 				when(a.RetryAfter > 0, dim(textf("asked to wait {}", durationText(a.RetryAfter)))),
 			),
 			when(a.Status != 0, block("late", name(hint))),
-			when(a.Response != "", views.Code(a.Response)),
+			when(showsResponses && a.Response != "", views.Code(a.Response)),
 		)))
 	}
 	next := pick(w.Enabled, p.nextAttempt(d.NextAttemptAt), textf("held: the webhook is disabled"))

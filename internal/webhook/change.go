@@ -49,11 +49,15 @@ func (e *Webhooks) Patch(ctx context.Context, id string, req Patch) (Webhook, er
 	}
 	w, err := e.change(ctx, id, func(s *state.State, w *state.Webhook) error {
 		f := slices.Clone(f)
-		patch(s, w, &req, &f)
+		var forbidden error
+		if req.Groups != nil {
+			forbidden = e.setGroups(s, w, *req.Groups, &f)
+		}
+		patch(w, &req, &f)
 		patchSending(w, &req)
 		e.patchNames(s, w, &req, &f)
 		checkFormat(w, &f)
-		return cmp.Or(f.err(), e.assignToTeam(w))
+		return cmp.Or(f.err(), forbidden)
 	})
 	if err != nil {
 		return Webhook{}, err
@@ -63,7 +67,7 @@ func (e *Webhooks) Patch(ctx context.Context, id string, req Patch) (Webhook, er
 
 const disabledByRequest = "disabled by request"
 
-func patch(s *state.State, w *state.Webhook, req *Patch, f *fieldErrors) {
+func patch(w *state.Webhook, req *Patch, f *fieldErrors) {
 	if changesURL(w, req) {
 		setURL(w, *req.URL)
 	}
@@ -75,9 +79,6 @@ func patch(s *state.State, w *state.Webhook, req *Patch, f *fieldErrors) {
 	}
 	if req.RoutingKey != nil {
 		w.RoutingKey = strings.TrimSpace(*req.RoutingKey)
-	}
-	if req.Groups != nil {
-		w.Groups = checkGroups(s, *req.Groups, w.Groups, f)
 	}
 	if req.Headers != nil {
 		headers := maps.Clone(*req.Headers)

@@ -134,9 +134,6 @@ func (c *client) exchange(
 	if !v.success {
 		return a, v, fmt.Errorf("the receiver answered %d%s", resp.StatusCode, statusHint(resp.StatusCode))
 	}
-	if w.Template != "" { // ntfy echoes the topic name, which is a secret of arbitrary length
-		a.Response = ""
-	}
 	return a, v, nil
 }
 

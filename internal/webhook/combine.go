@@ -29,7 +29,9 @@ func roomForGroups(w *state.Webhook) int {
 	case state.FormatSlack, state.FormatTeams:
 		return 12 << 10 // Teams takes 28 KB
 	case state.FormatTemplate:
-		if !usesPlaceholder(w.Template, "key") && !usesPlaceholder(w.Template, "group") {
+		uses := func(name string) bool { return usesPlaceholder(w.Template, name) }
+		// Only the text can name several groups, and the others are empty in a combined message.
+		if uses("text") && !slices.ContainsFunc([]string{"key", "group", "subscriptions", "worker"}, uses) {
 			return 600 // with the other lines, that fits Discord's 2,000 characters
 		}
 	}

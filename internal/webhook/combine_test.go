@@ -34,7 +34,10 @@ func TestCombine_WaitingAlarmsAndTheirEndsShareOneMessage(t *testing.T) {
 
 func TestRoomForGroups_IsZeroIfTheReceiverTracksEachGroup(t *testing.T) {
 	t.Parallel()
-	for template, combines := range map[string]bool{"{{text}}": true, "{{ key }}": false, "{{group}}": false} {
+	for template, combines := range map[string]bool{
+		"{{title}} {{text}} {{link}}": true, "{{text}} {{ key }}": false, "{{text}} {{group}}": false,
+		"{{text}} {{worker}}": false, "{{status}}: {{subscriptions}}": false, "{{title}}": false,
+	} {
 		w := &state.Webhook{Format: state.FormatTemplate, Template: `{"a": "` + template + `"}`}
 		assert.Equal(t, combines, roomForGroups(w) > 0, template)
 	}

@@ -90,7 +90,6 @@ func (e *Webhooks) newRecord(ctx context.Context, req *Registration) (*state.Web
 		ID:          newWebhookID(now),
 		URL:         req.URL,
 		EventTypes:  checkEventTypes(req.EventTypes, &f),
-		Groups:      checkGroups(e.ledger.View(), req.Groups, nil, &f),
 		Headers:     checkHeaders(req.Headers, &f),
 		Description: req.Description,
 		Enabled:     !req.Disabled,
@@ -103,7 +102,12 @@ func (e *Webhooks) newRecord(ctx context.Context, req *Registration) (*state.Web
 		RemindEvery: req.RemindEvery,
 		Concurrency: req.Concurrency,
 		Source:      checkSource(req.Source, &f),
+		OfTeam:      e.team.Restricted(),
 	}
+	if req.Applied {
+		w.AppliedBy = e.team.Applier()
+	}
+	forbidden := e.setGroups(e.ledger.View(), w, req.Groups, &f)
 	if by := author.Of(ctx); by != nil {
 		w.AddedBy = by.By
 	}
@@ -121,7 +125,7 @@ func (e *Webhooks) newRecord(ctx context.Context, req *Registration) (*state.Web
 		w.DisabledReason, w.DisabledBy = disabledByRequest, state.DisabledByRequest
 		w.DisabledAt = now
 	}
-	return w, cmp.Or(f.err(), e.assignToTeam(w))
+	return w, cmp.Or(f.err(), forbidden)
 }
 
 // Get reads one endpoint.
@@ -173,9 +177,9 @@ func (e *Webhooks) List(page model.Page) (model.List[Webhook], error) {
 func (e *Webhooks) view(w *state.Webhook) Webhook {
 	s := e.ledger.View()
 	v := Webhook{
-		ID: w.ID, Name: w.Name, Source: w.Source, URL: notify.PublicURL(w), AdminURL: shownURL(w),
+		ID: w.ID, Name: w.Name, Origin: w.Origin, OfTeam: w.OfTeam, URL: notify.PublicURL(w), AdminURL: shownURL(w),
 		URLNumber:  w.URLNumber,
-		EventTypes: w.EventTypes, Groups: w.Groups, Headers: redactHeaders(w.Headers),
+		EventTypes: w.EventTypes, Groups: w.GroupList(), Headers: redactHeaders(w.Headers),
 		Description: w.Description, Enabled: w.Enabled, DisabledReason: w.DisabledReason, DisabledAt: w.DisabledAt,
 		CreatedAt: w.CreatedAt, UpdatedAt: w.UpdatedAt, Format: string(w.Format),
 		Template: w.Template, RemindEvery: w.RemindEvery, Concurrency: w.Concurrency, PingedAt: w.PingedAt,

@@ -213,13 +213,6 @@ func TestPagerDuty_ResolvesWhenItIsEnabledAgain(t *testing.T) {
 	assert.Equal(t, page{"resolve", triggered.Key}, rc.nextPage(t))
 }
 
-func TestWithoutSecrets(t *testing.T) {
-	t.Parallel()
-	w := &state.Webhook{Format: state.FormatSlack, URL: "https://hooks.example.com/services/T1/abcdefghijklmnopqrstuvwx"}
-	assert.Equal(t, "Cannot POST [redacted]", withoutSecrets(w, "Cannot POST /services/T1/abcdefghijk"))
-	assert.Equal(t, "no_service", withoutSecrets(w, "no_service"))
-}
-
 func TestEndSilence_SendsTheAlarmsThatBeganInItAndStillLast(t *testing.T) {
 	t.Parallel()
 	rc := newReceiver(t, nil)

@@ -47,7 +47,7 @@ func (e *Webhooks) Test(ctx context.Context, id string) (state.Delivery, error) 
 	return *queued, nil
 }
 
-// Retry makes a delivery due at once, with a fresh schedule.
+// Retry makes a delivery due at once, with a fresh schedule. It also revives the dead ones that must arrive first.
 func (e *Webhooks) Retry(ctx context.Context, id string) (state.Delivery, error) {
 	seen, err := e.findDelivery(id)
 	if err != nil {
@@ -63,13 +63,10 @@ func (e *Webhooks) Retry(ctx context.Context, id string) (state.Delivery, error)
 		case !w.Enabled && !old.Test:
 			return fmt.Errorf("webhook %s: %w", w.ID, ErrWebhookDisabled)
 		}
-		one := *old
-		one.Dead = ""
-		one.FinishedAt = time.Time{}
-		one.NextAttemptAt = d.Now.UTC()
-		one.Manual = true
-		one.FailuresInARow = 0
-		again = &one
+		for _, earlier := range notify.DeadPredecessors(&d.State, old) {
+			d.PutDelivery(dueAgain(earlier, d.Now))
+		}
+		again = dueAgain(old, d.Now)
 		if old.AttemptCount > 0 || old.Test || old.Dead != "" || old.NextAttemptAt.After(d.Now) {
 			d.PutDelivery(again)
 		} // otherwise its first attempt is due already
@@ -79,4 +76,14 @@ func (e *Webhooks) Retry(ctx context.Context, id string) (state.Delivery, error)
 		return state.Delivery{}, err
 	}
 	return *again, nil
+}
+
+func dueAgain(old *state.Delivery, now time.Time) *state.Delivery {
+	one := *old
+	one.Dead = ""
+	one.FinishedAt = time.Time{}
+	one.NextAttemptAt = now.UTC()
+	one.Manual = true
+	one.FailuresInARow = 0
+	return &one
 }

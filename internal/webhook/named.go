@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/model/spelling"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -72,17 +73,23 @@ func (e *Webhooks) replaced(old, wanted *state.Webhook, setsSecret bool, now tim
 	switch {
 	case old.Format != wanted.Format:
 		return old, model.Invalid("/format", "cannot be changed; give the new webhook another name")
-	case old.Source != "" && wanted.Source != "" && old.Source != wanted.Source:
+	case old.Refuses(wanted.Source):
 		return old, model.Invalid("/name", fmt.Sprintf("belongs to the source %q; choose another name, or take the "+
-			"webhook over with `coordsvc webhook set %s --source`", old.Source, old.Name))
+			"webhook over with `coordsvc webhook set %s --source %s`", old.Source, old.Name,
+			spelling.ShellWord(wanted.Source)))
 	}
 	w := *old
 	w.EventTypes = wanted.EventTypes
 	w.Groups = wanted.Groups
+	w.GroupPatterns = wanted.GroupPatterns
 	w.Headers = wanted.Headers
 	w.Description = wanted.Description
 	w.RoutingKey = wanted.RoutingKey
-	w.Source = cmp.Or(wanted.Source, old.Source)
+	var source *string
+	if wanted.Source != "" {
+		source = &wanted.Source
+	}
+	w.Origin = old.After(source, wanted.AppliedBy)
 	patchSending(&w, &Patch{
 		Template: &wanted.Template, RemindEvery: &wanted.RemindEvery, Concurrency: &wanted.Concurrency,
 	})
@@ -115,12 +122,13 @@ func changedFields(old, w *state.Webhook) (changed []FieldChange) {
 		{"template", true, func(w *state.Webhook) any { return w.Template }},
 		{"secret", true, func(w *state.Webhook) any { return w.Secret }},
 		{"event_types", false, func(w *state.Webhook) any { return list(w.EventTypes) }},
-		{"groups", false, func(w *state.Webhook) any { return list(w.Groups) }},
+		{"groups", false, func(w *state.Webhook) any { return list(w.GroupList()) }},
 		{"remind_every_seconds", false, func(w *state.Webhook) any { return w.RemindEvery.Seconds() }},
 		{"concurrency", false, func(w *state.Webhook) any { return w.Concurrency }},
 		{"description", false, func(w *state.Webhook) any { return w.Description }},
 		{"enabled", false, describeEnabled},
 		{"source", false, func(w *state.Webhook) any { return w.Source }},
+		{"applied_by", false, func(w *state.Webhook) any { return w.AppliedBy }},
 	} {
 		switch from, to := fmt.Sprint(field.of(old)), fmt.Sprint(field.of(w)); {
 		case from == to:
@@ -153,7 +161,7 @@ func (e *Webhooks) named(s *state.State, name string) (all []*state.Webhook) {
 // namesake returns another webhook that has the name and the owner of w, or nil.
 func (e *Webhooks) namesake(s *state.State, w *state.Webhook) (found *state.Webhook) {
 	for _, other := range e.named(s, w.Name) {
-		sharesGroup := slices.ContainsFunc(other.Groups, func(g string) bool { return slices.Contains(w.Groups, g) })
+		sharesGroup := slices.ContainsFunc(other.Groups, w.Reach().Has) || slices.ContainsFunc(w.Groups, other.Reach().Has)
 		switch {
 		case other.ID == w.ID || other.OfTeam != w.OfTeam:
 		case !w.OfTeam || other.AddedBy == w.AddedBy:
@@ -182,7 +190,7 @@ func (e *Webhooks) findByName(s *state.State, name string) (*state.Webhook, erro
 
 func (e *Webhooks) patchNames(s *state.State, w *state.Webhook, req *Patch, f *fieldErrors) {
 	if req.Source != nil {
-		w.Source = checkSource(*req.Source, f)
+		w.Origin = w.After(new(checkSource(*req.Source, f)), "")
 	}
 	if req.Name != nil {
 		w.Name = strings.TrimSpace(*req.Name)

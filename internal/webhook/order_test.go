@@ -57,6 +57,34 @@ func TestInOrder_AReceiverEndsWithTheTruthAboutASubscription(t *testing.T) {
 	}
 }
 
+func TestRetry_SendsTheEarlierEventsFirst(t *testing.T) {
+	t.Parallel()
+	inOrder := []string{"orphan.detected a", "orphan.resolved a"}
+	for name, outage := range map[string]time.Duration{"waiting": 10 * time.Minute, "dead": 5 * time.Hour} {
+		schedule := func(o *Options) { o.RetrySchedule = []time.Duration{time.Hour} }
+		withProgram(t, schedule, func(t *testing.T, p *program) {
+			p.answers(http.StatusBadGateway)
+			p.orphan(model.EventOrphanDetected, "a", model.StatusStale)
+			end := deliveryID(p.emit(model.Event{
+				Type: model.EventOrphanResolved, Data: orphansOf("a", model.StatusStale, "a"),
+			}), p.hook.ID)
+			retry := func() []string {
+				p.after(time.Second)
+				_, err := p.w.Retry(t.Context(), end)
+				require.NoError(t, err)
+				return p.after(time.Second)
+			}
+			p.after(outage)
+			calls := len(p.callTimes())
+			assert.Empty(t, retry(), name)
+			assert.Len(t, p.callTimes(), calls+1, "%s: the end waits, because its beginning has failed again", name)
+			p.answers(http.StatusOK)
+			assert.Equal(t, inOrder, retry(), name)
+			assert.Equal(t, inOrder[1:], retry(), "%s: what has arrived is not repeated", name)
+		})
+	}
+}
+
 func TestGiveUpOvertaken_KeepsTheOtherSubscriptionsOfAnEvent(t *testing.T) {
 	t.Parallel()
 	withProgram(t, nil, func(t *testing.T, p *program) {

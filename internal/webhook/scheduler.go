@@ -67,8 +67,11 @@ type scheduler struct {
 // then crashes, and then the oldest.
 func (c *scheduler) next() *sendStep {
 	for d := range c.v.Deliveries.ManualRetries(c.w.ID) {
-		if !c.busy[d.ID] && (c.w.Enabled || d.Test) {
-			return &sendStep{Delivery: d}
+		if !c.w.Enabled && !d.Test {
+			continue
+		}
+		if t := c.onRequest(d); t != nil {
+			return t
 		}
 	}
 	if !c.w.Enabled || c.waitFor(c.pausedUntil) {
@@ -93,6 +96,24 @@ func (c *scheduler) next() *sendStep {
 		}
 	}
 	return nil
+}
+
+// onRequest returns the step for a delivery that an operator has requested, or nil. The earlier events about the same
+// matter are tried first, ahead of their schedule. If one of them fails, the delivery waits for it as any other does.
+func (c *scheduler) onRequest(requested *state.Delivery) *sendStep {
+	d := requested
+	for earlier, _ := notify.Predecessors(c.v, d); len(earlier) > 0; earlier, _ = notify.Predecessors(c.v, d) {
+		d = earlier[0]
+	}
+	switch {
+	case c.busy[d.ID] || c.isBeingOvertaken(d):
+		return nil
+	case d.Manual || !d.NextAttemptAt.After(c.now):
+		return &sendStep{Delivery: d}
+	case d.LastAttempt().At.Before(requested.NextAttemptAt):
+		return &sendStep{Delivery: d, reason: probe}
+	}
+	return &sendStep{Delivery: requested, holdUntil: d.NextAttemptAt}
 }
 
 // waitFor reports whether at is in the future. If so, it makes the sender wake up at that time.

@@ -29,7 +29,7 @@ func describeSharedLabels(v *state.State, groups []string) string {
 	var labels []string
 	for l, n := range counts {
 		if n == most {
-			labels = append(labels, l.key+"="+l.value)
+			labels = append(labels, model.MaskedLabel(l.key, l.value))
 		}
 	}
 	slices.Sort(labels)

@@ -16,26 +16,26 @@ func (e *Webhooks) For(team model.Team) *Webhooks {
 	return &narrowed
 }
 
-// owns reports whether a webhook belongs to the caller's team. One that the service's admin has registered does not,
-// even for the team's groups, because the team could change its URL and receive its secret headers.
-func (e *Webhooks) owns(w *state.Webhook) bool {
-	return !e.team.Restricted() || w.Owner() != "" && e.team.HasAll(w.Groups)
-}
+func (e *Webhooks) owns(w *state.Webhook) bool { return w.MayBeManagedBy(e.team) }
 
-// assignToTeam makes the caller's team the owner of a new or changed webhook. For a team, "all groups" means all of its
-// own.
-func (e *Webhooks) assignToTeam(w *state.Webhook) error {
-	if !e.team.Restricted() {
-		return nil
+// setGroups gives a new or changed webhook the groups of a request. For a team, no groups means all of its own.
+func (e *Webhooks) setGroups(s *state.State, w *state.Webhook, list []string, f *fieldErrors) error {
+	allowed := e.team
+	// Teams have no record, so all that is known of this one is that it may see what its webhook gets already.
+	isOfOtherTeam := w.OfTeam && !e.team.Restricted()
+	if isOfOtherTeam {
+		allowed = w.Reach()
+	} else if len(list) == 0 {
+		list = e.team.Names()
 	}
-	w.OfTeam = true
-	if len(w.Groups) == 0 {
-		if len(e.team.Patterns) > 0 || len(e.team.Groups) > maxGroups {
-			return model.Invalid("/groups", "is required for this token; name some of "+e.team.String())
-		}
-		w.Groups = e.team.Groups
-	}
-	if !e.owns(w) {
+	patterns := slices.Concat(allowed.Patterns, w.GroupPatterns)
+	w.SetGroups(checkGroups(s, list, slices.Concat(w.Groups, patterns, allowed.Groups), f), patterns)
+	switch {
+	case allowed.Includes(w.Reach()) && (len(list) > 0 || !w.OfTeam):
+	case isOfOtherTeam:
+		f.add("/groups", "can only lose groups, because this is a team's webhook; let the team add a group, "+
+			"or register a webhook of your own")
+	default:
 		return fmt.Errorf("%w: %s", model.ErrOtherGroup, e.team)
 	}
 	return nil
@@ -72,7 +72,7 @@ func (e *Webhooks) put(d *state.Draft, w *state.Webhook) error {
 		moved := old != nil && (old.URL != w.URL || old.RoutingKey != w.RoutingKey)
 		w.NewReceiver = w.NewReceiver || moved
 		w.Behind = w.Behind || moved || old == nil || !old.Enabled || !slices.Equal(old.Groups, w.Groups) ||
-			!slices.Equal(old.EventTypes, w.EventTypes)
+			!slices.Equal(old.GroupPatterns, w.GroupPatterns) || !slices.Equal(old.EventTypes, w.EventTypes)
 	}
 	d.PutWebhook(w)
 	return nil

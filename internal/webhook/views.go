@@ -36,8 +36,9 @@ type Registration struct {
 	Concurrency int
 	// Disabled creates the webhook in the disabled state.
 	Disabled bool
-	// Source is as in state.Webhook.
-	Source string
+	// Source is as in model.Origin. Applied is true if the request comes from `coordsvc apply`.
+	Source  string
+	Applied bool
 }
 
 // Patch changes the fields that are not nil. An empty EventTypes restores the default, an empty Groups selects all
@@ -67,7 +68,11 @@ type RotateSecret struct {
 
 // Webhook is a webhook's record without its secrets.
 type Webhook struct {
-	ID, Name, Source string
+	model.Origin
+
+	ID, Name string
+	// OfTeam is false for a webhook of the service's admin.
+	OfTeam bool
 	// URL has only the host. AdminURL is for those who may edit the webhook, and lacks only the password. With a
 	// Format, it too has only the host.
 	URL, AdminURL, Format string
@@ -79,7 +84,7 @@ type Webhook struct {
 	Concurrency int
 	PingedAt    time.Time
 	EventTypes  []string
-	// Groups is empty for every group.
+	// Groups is empty for every group. That of a team may have patterns.
 	Groups []string
 	// Headers has every value redacted.
 	Headers     map[string]string

@@ -110,11 +110,19 @@ func TestAViewerSeesNoSecretOfAWebhooksURLOrOfAWorkersError(t *testing.T) {
 	admin, viewer := newToken(t, file, "admin"), newToken(t, file, "viewer")
 	server := serve(t, t.TempDir(), append([]string{"--auth-file", file}, timeless...)...)
 	s := server.with(admin)
-	url, _ := countingReceiver(t, http.StatusGone)
-	hook := s.post(http.StatusCreated, "/v1/webhooks", object{"url": url + "/catch/" + marker})
+	receiver := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		http.Error(w, "no such hook: "+marker, http.StatusGone)
+	}))
+	t.Cleanup(receiver.Close)
+	hook := s.post(http.StatusCreated, "/v1/webhooks", object{"url": receiver.URL + "/catch/" + marker})
 	assert.Contains(t, hook["url"], marker)
 	s.testWebhook(hook)
 	s.awaitEvents("webhook.disabled", 1)
+	id := hook["id"].(string)
+	delivery := "/deliveries/" + items(t, s.get("/v1/webhooks/"+id+"/deliveries"))[0]["id"].(string)
+	for _, path := range []string{"/v1" + delivery, "/webhooks" + delivery} {
+		assert.Contains(t, s.fetch(path, nil).text, "no such hook: "+marker, "an admin sees the response")
+	}
 
 	const failure = "401 for https://ann:" + marker + "@api.example/rows?key=" + marker
 	worker := object{"incarnation": "1", "can_serve": []string{"s"}}
@@ -135,12 +143,16 @@ func TestAViewerSeesNoSecretOfAWebhooksURLOrOfAWorkersError(t *testing.T) {
 	worker["cannot"] = object{"s": "failed: " + failure}
 	s.beat("w", worker)
 	assert.Contains(t, s.get(placement)["failure"], "failed: 401 for "+masked)
-	s.beat("w", object{"incarnation": "2", "can_serve": []string{"s"}, "crash_cause": failure})
+	s.beat("w", object{"incarnation": "2", "can_serve": []string{"s"}, "crash_cause": "PGPASSWORD=" + marker})
+	s.beat("leaving", object{"subscriptions": []string{"t"}})
+	s.post(http.StatusOK, "/v1/shutdowns", object{
+		"instance_id": "leaving", "intent": "graceful", "metadata": object{"error": failure, "password": marker},
+	})
 
-	id := hook["id"].(string)
 	for _, path := range []string{
 		"/v1/webhooks", "/v1/webhooks/" + id + "/deliveries", "/v1/events", "/v1/peers", placement,
-		"/webhooks", "/webhooks/" + id, "/events", "/groups/default",
+		"/webhooks", "/webhooks/" + id, "/events", "/groups/default", "/v1" + delivery, "/webhooks" + delivery,
+		"/v1/peers/leaving", "/peers/leaving", "/v1/audit",
 	} {
 		shown := server.with(viewer).fetch(path, nil)
 		assert.Equal(t, http.StatusOK, shown.status, path)

@@ -3,10 +3,12 @@
 package e2e
 
 import (
+	"fmt"
 	"net/http"
 	"os"
 	"path/filepath"
 	"regexp"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -35,9 +37,11 @@ func TestApplyChangesAWebhookInPlaceAndShowsNoSecret(t *testing.T) {
 		assert.NotContains(t, out, "s3cret")
 		return out
 	}
-	assert.Equal(t, "webhook robot would be added a would be declared + s", apply("--dry-run"))
+	inPipeline := operate(t, s.url, "apply", "-f", directoryWith(t, files))
+	assert.Contains(t, inPipeline.err, "all.yaml: line 4: webhook robot needs `secret")
+	assert.Contains(t, apply("--dry-run", "-o", "json"), `"created": true`)
 	require.Empty(t, items(t, s.get("/v1/webhooks")))
-	secret := regexp.MustCompile(`whsec_\S+`).FindString(apply())
+	secret := regexp.MustCompile(`whsec_[^"]+`).FindString(apply("-o", "json"))
 	require.NotEmpty(t, secret)
 	assert.Equal(t, "nothing to change", apply())
 	id := s.get("/v1/webhooks/robot")["id"]
@@ -82,4 +86,61 @@ func TestApplyPrunesOnlyTheObjectsOfItsSource(t *testing.T) {
 	assert.Contains(t, s.prints("workload", "show", "old"), "tenant")
 	s.prints("apply", savedAs(t, "group: old\nsubscriptions: [s]"))
 	assert.Contains(t, s.prints("workload", "checkpoint", "old", "s"), "41")
+}
+
+func TestApplyKeepsSourcesAndTeamsApart(t *testing.T) {
+	t.Parallel()
+	file := filepath.Join(t.TempDir(), "tokens.yaml")
+	admin, operator := newToken(t, file, "admin", "--name", "all"), newToken(t, file, "operator")
+	team := newToken(t, file, "admin", "--name", "team", "--group-pattern", "shop-*")
+	s := serve(t, t.TempDir(), "--auth-file", file, "--webhook-allow-networks", "127.0.0.1")
+	const chat = "webhook: chat\nurl: http://127.0.0.1:1/\nformat: slack\n---\n"
+	workloads := func(groups ...string) (text string) {
+		for _, group := range groups {
+			text += "group: " + group + "\nsubscriptions: []\n---\n"
+		}
+		return text
+	}
+	run := func(token string, args ...string) string {
+		got := operate(t, s.url, append(args, "--token-file", filepath.Join(directoryWith(t, map[string]string{"t": token}), "t"))...)
+		return strings.Join(strings.Fields(got.out+got.err), " ")
+	}
+	apply := func(token, source, text string) string {
+		return run(token, "apply", "--prune", "--source", source, savedAs(t, text))
+	}
+	apply(admin, "infra", chat+workloads("jobs", "shop-of-admin"))
+	apply(team, "infra", chat+workloads("shop-a", "shop-b"))
+	assert.Equal(t, "nothing to change", apply(admin, "infra", chat+workloads("jobs", "shop-of-admin")))
+	assert.Equal(t, "workload shop-b removed webhook chat removed", apply(team, "infra", workloads("shop-a")))
+
+	assert.Contains(t, apply(operator, "infra", workloads("jobs", "new")),
+		"nothing was changed. --prune would remove the webhook chat, which needs a token with the scope admin")
+	assert.Len(t, items(t, s.with(admin).get("/v1/workloads")), 3)
+
+	assert.Contains(t, apply(admin, "other", workloads("jobs")), "run `coordsvc workload set jobs source=other`")
+	run(admin, "workload", "set", "jobs", "source=other")
+	assert.Contains(t, apply(admin, "other", workloads("new")), "the workload jobs stays") // as after an upgrade
+	assert.Contains(t, apply(admin, "other", workloads("jobs", "new")), "applied_by changes from null to admin")
+	assert.Equal(t, "workload jobs removed", apply(admin, "other", workloads("new")))
+}
+
+func TestATeamsWebhookGetsTheEventsOfItsFutureGroups(t *testing.T) {
+	t.Parallel()
+	file := filepath.Join(t.TempDir(), "tokens.yaml")
+	admin := newToken(t, file, "admin", "--name", "all")
+	token := newToken(t, file, "admin", "--name", "team", "--group-pattern", "shop-*")
+	s := serve(t, t.TempDir(), "--auth-file", file, "--webhook-allow-networks", "127.0.0.1")
+	team := s.with(token)
+	hook := team.post(http.StatusCreated, "/v1/webhooks",
+		object{"url": "http://127.0.0.1:1/", "event_types": []string{"peer.joined"}})
+	path := "/v1/webhooks/" + hook["id"].(string)
+	assert.Equal(t, []any{"shop-*"}, hook["groups"])
+	team.call(http.StatusOK, http.MethodPatch, path, object{"groups": hook["groups"]})
+	for _, group := range []string{marker, "shop-new"} {
+		s.with(admin).beat("w", object{"group": group})
+	}
+	deliveries := items(t, team.get(path+"/deliveries"))
+	require.Len(t, deliveries, 1)
+	assert.Contains(t, fmt.Sprint(deliveries), "shop-new")
+	assert.Contains(t, s.with(admin).fetch(strings.TrimPrefix(path, "/v1"), nil).text, "the team of")
 }

@@ -836,7 +836,7 @@ type DeliveryAttempt struct {
 	// Error Why no response came.
 	Error *string `json:"error"`
 
-	// Response The first kilobyte of the response's body.
+	// Response The first kilobyte of the response's body; null unless you may edit the webhook.
 	Response *string `json:"response"`
 
 	// RetryAfterSeconds The wait that the receiver asked for.
@@ -1739,7 +1739,12 @@ type LifelineRequest struct {
 
 // ListedWorkload defines model for ListedWorkload.
 type ListedWorkload struct {
-	Group string `json:"group"`
+	// AppliedBy `team` if a token that is limited to some groups has applied it from a file, and `admin` for any other token. Otherwise absent.
+	AppliedBy *string `json:"applied_by,omitempty"`
+	Group     string  `json:"group"`
+
+	// Prunable True if your `coordsvc apply --prune` removes it once the files of its source lack it. Otherwise absent.
+	Prunable *bool `json:"prunable,omitempty"`
 
 	// Source The set of files that it comes from. Absent for none.
 	Source *string `json:"source,omitempty"`
@@ -2727,7 +2732,7 @@ type ShutdownRequest struct {
 	// Intent The reason for a shutdown, from least to most urgent.
 	Intent Intent `json:"intent"`
 
-	// Metadata Any other data, at most 16 KiB. The service stores and shows it unchanged.
+	// Metadata Any other data, at most 16 KiB. The service stores and shows it, but masks the passwords and tokens in its strings.
 	Metadata *json.RawMessage `json:"metadata,omitempty"`
 
 	// NextRunWithinSeconds Send it in the last notification of a job's run. The subscriptions are then idle instead of orphaned, until
@@ -3000,6 +3005,9 @@ type Webhook struct {
 	// AddedBy The name of the token or the person who registered it, if that is known.
 	AddedBy *string `json:"added_by,omitempty"`
 
+	// AppliedBy `team` if a token that is limited to some groups has applied it from a file, and `admin` for any other token. Otherwise absent.
+	AppliedBy *string `json:"applied_by,omitempty"`
+
 	// BrokenReason Why it has that alarm, and what to do.
 	BrokenReason *string `json:"broken_reason,omitempty"`
 
@@ -3024,6 +3032,9 @@ type Webhook struct {
 	// DisabledReason Why the service disabled it, or `disabled by request`.
 	DisabledReason *string `json:"disabled_reason"`
 
+	// Editable True if you may change and remove it. Otherwise absent.
+	Editable *bool `json:"editable,omitempty"`
+
 	// Enabled Whether deliveries are made.
 	Enabled bool `json:"enabled"`
 
@@ -3033,7 +3044,7 @@ type Webhook struct {
 	// Format `slack`, `teams`, `pagerduty`, `template` or `ping`. Without one, it receives the events. More may be added.
 	Format *string `json:"format,omitempty"`
 
-	// Groups The groups whose events it receives; empty for all.
+	// Groups The groups whose events it receives; empty for all. A team's webhook may also have patterns such as `shop-*`.
 	Groups []string `json:"groups"`
 
 	// Headers Sent with every attempt. Their values are not shown.
@@ -3045,6 +3056,9 @@ type Webhook struct {
 	// Name You can use it in place of the id. Absent for none.
 	Name *string `json:"name,omitempty"`
 
+	// OfTeam True if it belongs to a team. Absent if it belongs to the service's admin.
+	OfTeam *bool `json:"of_team,omitempty"`
+
 	// OldSecretExpiresAt Until then each attempt is signed with the old secret too; null with one secret.
 	OldSecretExpiresAt *time.Time `json:"old_secret_expires_at"`
 
@@ -3053,6 +3067,9 @@ type Webhook struct {
 
 	// PingedAt With the format `ping`, the time of the last call.
 	PingedAt *time.Time `json:"pinged_at,omitempty"`
+
+	// Prunable True if your `coordsvc apply --prune` removes it once the files of its source lack it. Otherwise absent.
+	Prunable *bool `json:"prunable,omitempty"`
 
 	// RemindEverySeconds The time between reminders, if it has any.
 	RemindEverySeconds *float64 `json:"remind_every_seconds,omitempty"`
@@ -3133,7 +3150,7 @@ type WebhookPatch struct {
 	// Format The format cannot be changed, so this must be absent or the current one.
 	Format *string `json:"format,omitempty"`
 
-	// Groups Replaces all of them; an empty list means all groups.
+	// Groups Replaces all of them; an empty list means all groups, or all of your team's. Only a team can add groups to its webhook.
 	Groups *[]string `json:"groups,omitempty"`
 
 	// Headers Replaces all of them.
@@ -3160,6 +3177,9 @@ type WebhookPatch struct {
 
 // WebhookRequest defines model for WebhookRequest.
 type WebhookRequest struct {
+	// Applied `coordsvc apply` sends true, to set `applied_by`.
+	Applied *bool `json:"applied,omitempty"`
+
 	// Concurrency How many calls may run at once, for a webhook without a format. 0 means 4.
 	Concurrency *int `json:"concurrency,omitempty"`
 
@@ -3175,7 +3195,7 @@ type WebhookRequest struct {
 	// Format `slack`, `teams` or `pagerduty` sends a sentence, the cause and a link in place of the event. The URL is then a secret, and `event_types` defaults to `subscription.*`. `template` does the same with your own body. `ping` gets no events, but a GET each minute while the service can store changes, detect crashes and reach people.
 	Format *string `json:"format,omitempty"`
 
-	// Groups Only events of these groups. Events without a group always match. The default is all groups.
+	// Groups Only events of these groups. Events without a group match too, unless the webhook is a team's. The default is all groups, or all of your team's, including future ones. A team may also list its token's patterns.
 	Groups *[]string `json:"groups,omitempty"`
 
 	// Headers Sent with every attempt; for the endpoint's own authentication.
@@ -3229,10 +3249,13 @@ type Work struct {
 
 // Workload defines model for Workload.
 type Workload struct {
-	AlertAfterSeconds float64          `json:"alert_after_seconds"`
-	Capacity          *Capacity        `json:"capacity,omitempty"`
-	Changes           *WorkloadChanges `json:"changes,omitempty"`
-	Counts            WorkloadCounts   `json:"counts"`
+	AlertAfterSeconds float64 `json:"alert_after_seconds"`
+
+	// AppliedBy `team` if a token that is limited to some groups has applied it from a file, and `admin` for any other token. Otherwise absent.
+	AppliedBy *string          `json:"applied_by,omitempty"`
+	Capacity  *Capacity        `json:"capacity,omitempty"`
+	Changes   *WorkloadChanges `json:"changes,omitempty"`
+	Counts    WorkloadCounts   `json:"counts"`
 
 	// DismissAfterSeconds Absent if it is 0.
 	DismissAfterSeconds *float64     `json:"dismiss_after_seconds,omitempty"`
@@ -3326,6 +3349,9 @@ type WorkloadRequest struct {
 	// AlertAfterSeconds How long a subscription may be free or stopping before `subscription.unserved`. The default is 30.
 	AlertAfterSeconds *float64 `json:"alert_after_seconds,omitempty"`
 
+	// Applied `coordsvc apply` sends true, to set `applied_by`.
+	Applied *bool `json:"applied,omitempty"`
+
 	// DismissAfterSeconds An orphan that is not declared is dismissed once it has had no worker for this long. The default is 0, which dismisses none. The orphans of a group that is left without any work stay, unless `min_workers` is 0.
 	DismissAfterSeconds *float64 `json:"dismiss_after_seconds,omitempty"`
 
@@ -3356,7 +3382,7 @@ type WorkloadRequest struct {
 	// SharedSubscriptions Whether several healthy workers may report one subscription without a conflict. The default is false.
 	SharedSubscriptions *bool `json:"shared_subscriptions,omitempty"`
 
-	// Source The set of files that the workload comes from, for `coordsvc apply --prune`. If it is absent, the workload keeps its source. An empty string removes it.
+	// Source The set of files that the workload comes from, for `coordsvc apply --prune`. If it is absent, the workload keeps its source. An empty string removes it. To replace one source by another, also send `if_updated_at`.
 	Source *string `json:"source,omitempty"`
 
 	// StableForSeconds How long a version must last for its rollout to be complete. The default is 60.

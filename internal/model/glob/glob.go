@@ -140,3 +140,34 @@ func MatchPlain(pattern, text string) bool {
 	quoted := strings.ReplaceAll(strings.ReplaceAll(pattern, `\`, `\\`), `[`, `\[`)
 	return Match(quoted, text)
 }
+
+// Covers reports whether a pattern is known to match every name that another one matches, as shop-* does for
+// shop-eu-*.
+func Covers(wide, narrow string) bool {
+	return wide == narrow || !strings.ContainsAny(wide, `?[\`) && !strings.ContainsAny(narrow, `[\`) && Match(wide, narrow)
+}
+
+// Example returns a name that a well-formed pattern matches. That is the pattern itself, unless it has a class or a
+// backslash.
+func Example(pattern string) string {
+	var name strings.Builder
+	for pattern != "" {
+		r, width, _ := readLiteral(pattern)
+		if pattern[0] == '[' {
+			r, width = memberOfClass(pattern)
+		}
+		name.WriteRune(r)
+		pattern = pattern[max(width, 1):]
+	}
+	return name.String()
+}
+
+// memberOfClass returns the first visible character of the class at the start of a pattern, and the class's length.
+func memberOfClass(pattern string) (r rune, width int) {
+	for r = '!'; ; r++ {
+		width, found := matchClass(pattern, r)
+		if found || width == 0 || r == utf8.MaxRune {
+			return r, width
+		}
+	}
+}

@@ -201,3 +201,21 @@ func TestMatchPlain_PatternsFitWholeTexts(t *testing.T) {
 		assert.Equal(t, c.fits, MatchPlain(c.pattern, c.text), "%q on %q", c.pattern, c.text)
 	}
 }
+
+func TestExample_MatchesItsPattern(t *testing.T) {
+	t.Parallel()
+	for pattern, want := range map[string]string{"shop-*": "shop-*", "a?": "a?", `[x-z]\[[^!]`: `x["`, "[ä]*": "ä*"} {
+		assert.Equal(t, want, Example(pattern))
+		assert.True(t, Match(pattern, want), pattern)
+	}
+}
+
+func TestCovers(t *testing.T) {
+	t.Parallel()
+	for pair, want := range map[[2]string]bool{
+		{"shop-*", "shop-eu-*"}: true, {"[ab]*", "[ab]*"}: true, {"shop-*", "shop-?"}: true,
+		{"shop-eu-*", "shop-*"}: false, {"shop-?", "shop-*"}: false, {"*a*", "[ab]"}: false,
+	} {
+		assert.Equal(t, want, Covers(pair[0], pair[1]), pair)
+	}
+}

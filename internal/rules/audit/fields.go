@@ -93,7 +93,7 @@ func allFields(record any) (objectKey, fields) {
 }
 
 func workloadFields(w *state.Workload) fields {
-	f := fields{"subscriptions": w.Subscriptions, "source": w.Source}
+	f := fields{"subscriptions": w.Subscriptions, "source": w.Source, "applied_by": string(w.AppliedBy)}
 	for _, setting := range model.WorkloadSettings() {
 		value := setting.Value(&w.Workload)
 		switch d := value.(type) {
@@ -167,6 +167,12 @@ func webhookFields(w *state.Webhook) fields {
 	}
 	if !w.Enabled && w.InUse() {
 		f["disabled_by_service"] = true
+	}
+	if w.AppliedBy != "" {
+		f["applied_by"] = string(w.AppliedBy)
+	}
+	if len(w.GroupPatterns) > 0 {
+		f["group_patterns"] = w.GroupPatterns
 	}
 	if w.Template != "" {
 		f["template"] = redact(w.Template)

@@ -162,7 +162,7 @@ func commonLabels(s *state.State, lost []departure) (labels []string) {
 			continue
 		}
 		if n := s.Peers.Select(first.Group, key, value, isHealthy).Len; n < healthy {
-			label := shortName(key + "=" + value)
+			label := shortName(model.MaskedLabel(key, value))
 			alike[label] = n
 			labels = append(labels, label)
 		}

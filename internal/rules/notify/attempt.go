@@ -56,6 +56,7 @@ func (r Rules) RecordAttempt(d *state.Draft, s *AttemptResult) *state.Delivery {
 	if !s.HoldUntil.IsZero() {
 		if !superseded {
 			one.NextAttemptAt = s.HoldUntil.UTC()
+			one.Manual = false
 			d.PutDelivery(one)
 		}
 		return one

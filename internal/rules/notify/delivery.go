@@ -96,8 +96,8 @@ func CountPending(s *state.State, webhook string) int {
 // wantsEvent reports whether a webhook subscribes to an event. An event without a group passes any group filter, unless
 // the webhook belongs to a team.
 func wantsEvent(s *state.State, w *state.Webhook, e *model.Event) bool {
-	filtered := len(w.Groups) > 0 && (e.Data.Group != "" || w.OfTeam)
-	if w.Deleted || filtered && !slices.Contains(w.Groups, e.Data.Group) {
+	filtered := e.Data.Group != "" || w.OfTeam
+	if w.Deleted || filtered && !w.Reach().Has(e.Data.Group) {
 		return false
 	}
 	if isAboutBroken(e.Type) && !receivesBrokenEvent(s, w, e) {

@@ -135,6 +135,26 @@ func Predecessors(s *state.State, d *state.Delivery) (earlier []*state.Delivery,
 	return earlier, len(earlier) < maxPredecessors
 }
 
+// DeadPredecessors returns the earlier deliveries about the same matter as d that were given up, back to the last one
+// that has arrived.
+func DeadPredecessors(s *state.State, d *state.Delivery) (dead []*state.Delivery) {
+	if d.OrderKey == "" || !d.AlarmKey.IsZero() {
+		return nil
+	}
+	overlap := overlapFilter{of: d}
+	arrived := ""
+	for _, one := range s.Deliveries.Newest(d.WebhookID, state.DeliveryDead, state.DeliveryDelivered).From("") {
+		switch {
+		case one.OrderKey != d.OrderKey || one.At == d.At || !overlap.includes(one.Event):
+		case one.Dead == "":
+			arrived = max(arrived, one.At)
+		case one.At < d.At:
+			dead = append(dead, one)
+		}
+	}
+	return slices.DeleteFunc(dead, func(one *state.Delivery) bool { return one.At < arrived })
+}
+
 // overlapFilter finds the events that share a subscription with one delivery's event. It avoids decoding
 // JSON where it can.
 type overlapFilter struct {

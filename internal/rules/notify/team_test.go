@@ -19,6 +19,21 @@ func TestWants_ATeamsWebhookGetsNoEventOfTheService(t *testing.T) {
 	}
 }
 
+func TestWants_ATeamsWebhookGetsOnlyTheTeamsGroups(t *testing.T) {
+	t.Parallel()
+	w := &state.Webhook{Enabled: true, EventTypes: []string{"*"}, OfTeam: true}
+	wants := func(group string) bool {
+		return wantsEvent(new(state.New()), w, &model.Event{Type: model.EventPeerJoined, Data: model.EventData{Group: group}})
+	}
+	assert.False(t, wants("other"), "an earlier version has let the service's admin clear its groups")
+	assert.False(t, isManaged(w, []model.Team{{Patterns: []string{"*"}}}))
+
+	w.SetGroups([]string{"shop-[a-z]*"}, []string{"shop-[a-z]*"})
+	assert.Equal(t, []bool{true, false, false}, []bool{wants("shop-new"), wants("other"), wants("")})
+	assert.True(t, isManaged(w, []model.Team{{Patterns: w.GroupPatterns}}))
+	assert.False(t, isManaged(w, []model.Team{{Groups: w.Groups}}))
+}
+
 func TestRecipients_ATeamsWebhooksShareOneQueue(t *testing.T) {
 	t.Parallel()
 	r := Rules{&Settings{Queue: 10, Log: 4}}

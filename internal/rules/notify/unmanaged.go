@@ -43,7 +43,7 @@ func ManagementChanges(s *state.State, admins []model.Team) (ids []string) {
 }
 
 func isManaged(w *state.Webhook, admins []model.Team) bool {
-	return slices.ContainsFunc(admins, func(team model.Team) bool { return team.HasAll(w.Groups) })
+	return slices.ContainsFunc(admins, w.MayBeManagedBy)
 }
 
 // UpdateManagement disables a webhook that has just lost its last team's admin. A new token does not enable it again,

@@ -27,6 +27,7 @@ func TestTeamAdmins_ManageAWebhookOnlyWithAllItsGroups(t *testing.T) {
 		"the service's admin": {[]state.Credential{admin("token")}, false},
 		"an operator":         {[]state.Credential{{Scope: "operator", Groups: []string{"a", "b"}}}, false},
 	} {
-		assert.Equal(t, c.managed, isManaged(&state.Webhook{Groups: []string{"a", "b"}}, TeamAdmins(c.file)), name)
+		w := &state.Webhook{OfTeam: true, Groups: []string{"a", "b"}}
+		assert.Equal(t, c.managed, isManaged(w, TeamAdmins(c.file)), name)
 	}
 }
