@@ -110,7 +110,8 @@ func TestUpdateWebhook_TheAdminCannotWidenATeamsWebhook(t *testing.T) {
 	boss := bearer(g.token(auth.Admin, nil, nil))
 	team := bearer(g.token(auth.Admin, []string{"a", "b"}, nil))
 	var own apigen.Webhook
-	g.want(http.StatusCreated, http.MethodPost, "/v1/webhooks", fields{"url": "http://127.0.0.1:9/"}, team...).decode(t, &own)
+	g.want(http.StatusCreated, http.MethodPost, "/v1/webhooks", fields{"url": "http://127.0.0.1:9/"}, team...).
+		decode(t, &own)
 	assert.Equal(t, new(true), own.OfTeam)
 	path := "/v1/webhooks/" + own.ID
 	for _, groups := range [][]string{{}, {"a", "other"}, {"*"}} {

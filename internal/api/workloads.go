@@ -24,7 +24,9 @@ func (h *handlers) PutWorkload(
 	var wrong wire.Fields
 	wrong.Require("/subscriptions", b.Subscriptions != nil)
 	readSettings(*b, &w, &wrong)
-	opts := coordinator.DeclareOptions{DryRun: wire.Value(r.Params.DryRun), Source: optional(b.Source, strings.TrimSpace)}
+	opts := coordinator.DeclareOptions{
+		DryRun: wire.Value(r.Params.DryRun), Source: optional(b.Source, strings.TrimSpace),
+	}
 	if wire.Value(b.Applied) {
 		opts.AppliedBy = auth.TeamOf(ctx).Applier()
 	}

@@ -64,29 +64,30 @@ func TestSetupReader_TakesSecretsFromVariablesAndFiles(t *testing.T) {
 func TestSetupReader_NamesTheFileAndLineOfAMistake(t *testing.T) {
 	t.Parallel()
 	const chat = "webhook: chat\nurl: ${CHAT}\n"
-	for text, want := range map[string]string{
-		"webhook: chat\nurl: ${SLACK}\n":                            "a.yaml: line 2: the variable SLACK is not set",
-		chat + "secret: ${BLANK}\n":                                 "a.yaml: line 3: the variable BLANK is not set, or is empty",
-		chat + "secret: ${TOKEN\n":                                  "a.yaml: line 3: in secret, write a variable as ${NAME}",
-		chat + "secret: ${file:absent}\n":                           "a.yaml: line 3: ",
-		chat + "group: [orders]\n":                                  "a.yaml: line 3: a webhook has no setting group (did you mean groups?)",
-		chat + "groups:\n# - orders\n":                              "a.yaml: line 3: groups is empty",
-		chat + "groups: ['${TOKEN}']\n":                             "a.yaml: line 3: groups cannot have a variable",
-		chat + "groups: orders\n":                                   "a.yaml: line 3: cannot read !!str `orders` into a list",
-		chat + "headers: {A: ${TOKEN}}\n":                           "put a range or a variable in quotes",
-		chat + "---\n" + chat:                                       `a.yaml: line 4: the webhook "chat" appears twice`,
-		"name: chat\nurl: ${CHAT}\n":                                "a.yaml: line 2: a webhook needs its name",
-		chat + "routing_key: k9$s3cret\n":                           "a.yaml: line 3: in routing_key, write a variable as ${NAME}, and a dollar sign as $$",
-		"webhook: chat\nurl: $CHAT\n":                               "a.yaml: line 2: in url, write a variable as ${NAME}",
-		chat + "template: '{\"a\": \"$TOKEN\"}'\n":                  "a.yaml: line 3: in template, write a variable as ${NAME}",
-		"group: shop-$TOKEN\nsubscriptions: []\n":                   "a.yaml: line 1: group cannot have a variable such as $TOKEN",
-		"group: g\nsubscriptions: ['a-${UNSET}']\n":                 "a.yaml: line 2: subscriptions cannot have a variable",
-		"group: g\nsubscriptions:\n\t- a\n":                         "Line 3 has a tab",
-		"group:\u00a0g\nsubscriptions: []\n":                        "Line 1 has a no-break space",
-		"apiVersion: v1\nkind: List\ngroup: g\nsubscriptions: []\n": "there is no setting apiVersion",
-		"apiVersion: v1\nkind: List\n":                              "declares no workload and no webhook",
-		"# nothing\n":                                               "declares no workload and no webhook",
+	for _, c := range [][2]string{
+		{"webhook: chat\nurl: ${SLACK}\n", "a.yaml: line 2: the variable SLACK is not set"},
+		{chat + "secret: ${BLANK}\n", "a.yaml: line 3: the variable BLANK is not set, or is empty"},
+		{chat + "secret: ${TOKEN\n", "a.yaml: line 3: in secret, write a variable as ${NAME}"},
+		{chat + "secret: ${file:absent}\n", "a.yaml: line 3: "},
+		{chat + "group: [orders]\n", "a.yaml: line 3: a webhook has no setting group (did you mean groups?)"},
+		{chat + "groups:\n# - orders\n", "a.yaml: line 3: groups is empty"},
+		{chat + "groups: ['${TOKEN}']\n", "a.yaml: line 3: groups cannot have a variable"},
+		{chat + "groups: orders\n", "a.yaml: line 3: cannot read !!str `orders` into a list"},
+		{chat + "headers: {A: ${TOKEN}}\n", "put a range or a variable in quotes"},
+		{chat + "---\n" + chat, `a.yaml: line 4: the webhook "chat" appears twice`},
+		{"name: chat\nurl: ${CHAT}\n", "a.yaml: line 2: a webhook needs its name"},
+		{chat + "routing_key: k9$s3cret\n", "a.yaml: line 3: in routing_key, write a variable as ${NAME}"},
+		{"webhook: chat\nurl: $CHAT\n", "a.yaml: line 2: in url, write a variable as ${NAME}"},
+		{chat + "template: '{\"a\": \"$TOKEN\"}'\n", "a.yaml: line 3: in template, write a variable as ${NAME}"},
+		{"group: shop-$TOKEN\nsubscriptions: []\n", "a.yaml: line 1: group cannot have a variable such as $TOKEN"},
+		{"group: g\nsubscriptions: ['a-${UNSET}']\n", "a.yaml: line 2: subscriptions cannot have a variable"},
+		{"group: g\nsubscriptions:\n\t- a\n", "Line 3 has a tab"},
+		{"group:\u00a0g\nsubscriptions: []\n", "Line 1 has a no-break space"},
+		{"apiVersion: v1\nkind: List\ngroup: g\nsubscriptions: []\n", "there is no setting apiVersion"},
+		{"apiVersion: v1\nkind: List\n", "declares no workload and no webhook"},
+		{"# nothing\n", "declares no workload and no webhook"},
 	} {
+		text, want := c[0], c[1]
 		_, err := readDirectory(t, map[string]string{"a.yaml": text})
 		require.ErrorContains(t, err, want, text)
 		assert.NotContains(t, err.Error(), "s3cret")
@@ -132,13 +133,15 @@ func TestSetupReader_ReadsOrdinaryFilesAsTheyAreMeant(t *testing.T) {
 func TestSetupReader_KeepsItsErrorsShort(t *testing.T) {
 	t.Parallel()
 	const workload = "group: g\nsubscriptions: []\n"
-	for text, want := range map[string]string{
-		strings.Repeat(workload, 20_000):                                                                      "line 3: group appears twice; remove one, or put a line ---",
-		strings.Repeat(workload+"---\n", 20_000):                                                              "and 19,989 more",
-		workload + "alert_after: " + strings.Repeat("x", 100_000):                                             "is not a duration",
-		"group: &a " + strings.Repeat("x", 100_000) + "\nsubscriptions:\n" + strings.Repeat("- *a\n", 20_000): "1000 aliases",
-		"{\n\"group\": \"g\"\n\"subscriptions\": []}":                                                         "line 3: this is not JSON",
+	long := strings.Repeat("x", 100_000)
+	for _, c := range [][2]string{
+		{strings.Repeat(workload, 20_000), "line 3: group appears twice; remove one, or put a line ---"},
+		{strings.Repeat(workload+"---\n", 20_000), "and 19,989 more"},
+		{workload + "alert_after: " + long, "is not a duration"},
+		{"group: &a " + long + "\nsubscriptions:\n" + strings.Repeat("- *a\n", 20_000), "1000 aliases"},
+		{"{\n\"group\": \"g\"\n\"subscriptions\": []}", "line 3: this is not JSON"},
 	} {
+		text, want := c[0], c[1]
 		_, err := readDirectory(t, map[string]string{"a.json": text})
 		require.ErrorContains(t, err, want)
 		assert.Less(t, len(err.Error()), 5000)

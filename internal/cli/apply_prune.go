@@ -68,7 +68,9 @@ func findRemovals(
 	workloads, err := getAll[rest.ListedWorkload](ctx, client, "/v1/workloads", url.Values{})
 	for i := range workloads {
 		w := &workloads[i].value
-		consider(w.Source, w.AppliedBy, w.Prunable, &removalStep{Kind: "workload", Name: w.Group, path: workloadPath(w.Group)})
+		consider(w.Source, w.AppliedBy, w.Prunable, &removalStep{
+			Kind: "workload", Name: w.Group, path: workloadPath(w.Group),
+		})
 	}
 	if err != nil || opts.onlyWorkloads {
 		return steps, err

@@ -137,7 +137,7 @@ func webhookListCommand(s *streams) *cobra.Command {
 	return cmd
 }
 
-// isPattern reports whether a webhook's group looks like a pattern, which the service takes only from a team that has it.
+// isPattern reports whether a webhook's group looks like one of a team's patterns.
 func isPattern(group string) bool { return strings.ContainsAny(group, "*?") }
 
 // getsAnyOf reports whether a webhook gets the events of one of some groups. No groups stand for all.

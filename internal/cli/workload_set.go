@@ -74,7 +74,8 @@ func changeSettings(ctx context.Context, client *clientFlags, group string, chan
 	}
 	if _, moves := changes["source"]; !moves {
 		appliedBy, _ := settings["applied_by"].(string)
-		client.streams.warnOfApply(group, model.Origin{Source: textOr(request.Source, ""), AppliedBy: model.Applier(appliedBy)})
+		client.streams.warnOfApply(group,
+			model.Origin{Source: textOr(request.Source, ""), AppliedBy: model.Applier(appliedBy)})
 	}
 	return nil
 }

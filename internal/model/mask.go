@@ -129,7 +129,8 @@ func MaskSecretsInJSON(text []byte) []byte {
 	var masked []byte
 	done := 0
 	name := ""
-	decoder := jsontext.NewDecoder(bytes.NewReader(text), jsontext.AllowDuplicateNames(true), jsontext.AllowInvalidUTF8(true))
+	decoder := jsontext.NewDecoder(bytes.NewReader(text),
+		jsontext.AllowDuplicateNames(true), jsontext.AllowInvalidUTF8(true))
 	for {
 		if decoder.PeekKind() != '"' {
 			if _, err := decoder.ReadToken(); err != nil {

@@ -40,7 +40,8 @@ func (t Team) Includes(other Team) bool {
 	lacks := func(pattern string) bool {
 		return !slices.ContainsFunc(t.Patterns, func(own string) bool { return glob.Covers(own, pattern) })
 	}
-	return !t.Restricted() || other.Restricted() && t.HasAll(other.Groups) && !slices.ContainsFunc(other.Patterns, lacks)
+	return !t.Restricted() ||
+		other.Restricted() && t.HasAll(other.Groups) && !slices.ContainsFunc(other.Patterns, lacks)
 }
 
 // Names returns the groups, and then the patterns.

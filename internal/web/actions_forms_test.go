@@ -206,6 +206,7 @@ func TestWarnOfApply_IsInEachDialogThatChangesAManagedWebhook(t *testing.T) {
 		}
 		_, form := asked(t, get(t, h, "/actions/edit-webhook?webhook=wh_1").Body.String())
 		assert.Equal(t, !origin.IsManaged(), form.Has(paramName), origin)
-		assert.Equal(t, origin.IsManaged(), strings.Contains(get(t, h, "/webhooks").Body.String(), "from a file"), origin)
+		list := get(t, h, "/webhooks").Body.String()
+		assert.Equal(t, origin.IsManaged(), strings.Contains(list, "from a file"), origin)
 	}
 }

@@ -161,7 +161,8 @@ func (e *Webhooks) named(s *state.State, name string) (all []*state.Webhook) {
 // namesake returns another webhook that has the name and the owner of w, or nil.
 func (e *Webhooks) namesake(s *state.State, w *state.Webhook) (found *state.Webhook) {
 	for _, other := range e.named(s, w.Name) {
-		sharesGroup := slices.ContainsFunc(other.Groups, w.Reach().Has) || slices.ContainsFunc(w.Groups, other.Reach().Has)
+		sharesGroup := slices.ContainsFunc(other.Groups, w.Reach().Has) ||
+			slices.ContainsFunc(w.Groups, other.Reach().Has)
 		switch {
 		case other.ID == w.ID || other.OfTeam != w.OfTeam:
 		case !w.OfTeam || other.AddedBy == w.AddedBy:

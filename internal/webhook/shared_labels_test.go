@@ -18,9 +18,11 @@ func TestDescribeSharedLabels_CountsGroups(t *testing.T) {
 	t.Parallel()
 	// Each case has the nodes of each group's lost workers.
 	for want, nodes := range map[string]map[string][]string{
-		"All of them have lost a worker with node=n7.":           {"a": {"n7"}, "b": {"n1", "n7"}},
-		"2 of them have lost a worker with node=n7.":             {"a": {"n7"}, "b": {"n7"}, "large": {"n1", "n1", "n1"}},
-		"All of them have lost a worker with node=ssh://***@n7.": {"a": {"ssh://ann:s3cret@n7"}, "b": {"ssh://ann:s3cret@n7"}},
+		"All of them have lost a worker with node=n7.": {"a": {"n7"}, "b": {"n1", "n7"}},
+		"2 of them have lost a worker with node=n7.":   {"a": {"n7"}, "b": {"n7"}, "large": {"n1", "n1", "n1"}},
+
+		"All of them have lost a worker with node=ssh://***@n7.": {"a": {"ssh://a:b@n7"}, "b": {"ssh://a:b@n7"}},
+
 		"": {"a": {"n7"}, "large": {"n1", "n1", "n1"}},
 	} {
 		withChannel(t, state.FormatSlack, func(t *testing.T, c *channel) {

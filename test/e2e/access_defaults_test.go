@@ -145,7 +145,7 @@ func TestAViewerSeesNoSecretOfAWebhooksURLOrOfAWorkersError(t *testing.T) {
 	assert.Contains(t, s.get(placement)["failure"], "failed: 401 for "+masked)
 	s.beat("w", object{"incarnation": "2", "can_serve": []string{"s"}, "crash_cause": "PGPASSWORD=" + marker})
 	s.beat("leaving", object{"subscriptions": []string{"t"}})
-	s.post(http.StatusOK, "/v1/shutdowns", object{
+	s.post(http.StatusAccepted, "/v1/shutdowns", object{
 		"instance_id": "leaving", "intent": "graceful", "metadata": object{"error": failure, "password": marker},
 	})
 

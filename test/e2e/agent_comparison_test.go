@@ -298,7 +298,8 @@ print("finished", flush=True)`
 			},
 		}
 		for _, flags := range [][]string{watching, placing} {
-			agent := slices.Concat([]string{binary, "agent", "--server", serve(t, t.TempDir()).url}, flags, []string{"--"})
+			server := serve(t, t.TempDir()).url
+			agent := slices.Concat([]string{binary, "agent", "--server", server}, flags, []string{"--"})
 			assert.Equal(t, []string{"begun", "finished"}, c.run(t, agent...).lines, "%s with %s", script, flags)
 		}
 	}

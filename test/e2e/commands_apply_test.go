@@ -95,14 +95,12 @@ func TestApplyKeepsSourcesAndTeamsApart(t *testing.T) {
 	team := newToken(t, file, "admin", "--name", "team", "--group-pattern", "shop-*")
 	s := serve(t, t.TempDir(), "--auth-file", file, "--webhook-allow-networks", "127.0.0.1")
 	const chat = "webhook: chat\nurl: http://127.0.0.1:1/\nformat: slack\n---\n"
-	workloads := func(groups ...string) (text string) {
-		for _, group := range groups {
-			text += "group: " + group + "\nsubscriptions: []\n---\n"
-		}
-		return text
+	workloads := func(groups ...string) string {
+		return "subscriptions: []\ngroup: " + strings.Join(groups, "\n---\nsubscriptions: []\ngroup: ")
 	}
 	run := func(token string, args ...string) string {
-		got := operate(t, s.url, append(args, "--token-file", filepath.Join(directoryWith(t, map[string]string{"t": token}), "t"))...)
+		tokenFile := filepath.Join(directoryWith(t, map[string]string{"token": token}), "token")
+		got := operate(t, s.url, append(args, "--token-file", tokenFile)...)
 		return strings.Join(strings.Fields(got.out+got.err), " ")
 	}
 	apply := func(token, source, text string) string {

@@ -66,7 +66,7 @@ type keeper struct {
 	sent       syscall.Signal
 	reached    map[int]bool
 	searchedAt time.Time
-	// readers has the processes whose stop signal waits for their writer, each with the time since which it has had none.
+	// readers has the processes whose stop signal waits for their writer, each with the time when it lost the last.
 	readers map[int]time.Time
 	// onlyDaemonsLeft is what the last search during a stop has found.
 	onlyDaemonsLeft bool

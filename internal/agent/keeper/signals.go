@@ -162,7 +162,7 @@ func (k *keeper) stopReaders(all []process) {
 // hasWriter reports whether a process is a later stage of a pipeline. Processes in a ring of pipes are not, because
 // each would wait for the other.
 func hasWriter(all []process, pid int) bool {
-	for stage := range len(all) {
+	for stage := range all {
 		pipe := pipeAt(pid, syscall.Stdin)
 		writer := slices.IndexFunc(all, func(p process) bool {
 			return pipe != "" && p.pid != pid &&

@@ -23,7 +23,8 @@ func TestWants_ATeamsWebhookGetsOnlyTheTeamsGroups(t *testing.T) {
 	t.Parallel()
 	w := &state.Webhook{Enabled: true, EventTypes: []string{"*"}, OfTeam: true}
 	wants := func(group string) bool {
-		return wantsEvent(new(state.New()), w, &model.Event{Type: model.EventPeerJoined, Data: model.EventData{Group: group}})
+		e := &model.Event{Type: model.EventPeerJoined, Data: model.EventData{Group: group}}
+		return wantsEvent(new(state.New()), w, e)
 	}
 	assert.False(t, wants("other"), "an earlier version has let the service's admin clear its groups")
 	assert.False(t, isManaged(w, []model.Team{{Patterns: []string{"*"}}}))
