@@ -83,17 +83,18 @@ func parseJSON(text string) ([]*yaml.Node, error) {
 }
 
 func nodeOf(token jsontext.Token, line int) *yaml.Node {
-	switch token.Kind() { //nolint:exhaustive // the others are plain scalars
+	node := &yaml.Node{Kind: yaml.ScalarNode, Value: token.String(), Line: line}
+	switch token.Kind() { //nolint:exhaustive // the decoder finds the type of a number or a boolean by itself
 	case '{':
 		return &yaml.Node{Kind: yaml.MappingNode, Tag: "!!map", Line: line}
 	case '[':
 		return &yaml.Node{Kind: yaml.SequenceNode, Tag: "!!seq", Line: line}
 	case '"':
-		return &yaml.Node{
-			Kind: yaml.ScalarNode, Tag: "!!str", Style: yaml.DoubleQuotedStyle, Value: token.String(), Line: line,
-		}
+		node.Tag, node.Style = "!!str", yaml.DoubleQuotedStyle
+	case 'n':
+		node.Tag = "!!null"
 	}
-	return &yaml.Node{Kind: yaml.ScalarNode, Value: token.String(), Line: line}
+	return node
 }
 
 // checkShape finds the mistakes that would be costly to decode, because the decoder compares every pair of keys, and

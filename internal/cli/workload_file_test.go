@@ -35,6 +35,8 @@ func TestReadWorkloads_GivesTheSameHoweverTheFileWasSaved(t *testing.T) {
 		clean + "start_within:\nlogs_url: null\n",
 		"<<: {alert_after: 1m, place: yes}\ngroup: orders\nsubscriptions: ['p-{0..3}', 007]\nplace: no\n",
 		`{"group": "orders", "subscriptions": [" p-{0..3}", "007"], "alert_after": "60s", "place": false}`,
+		`{"group": "orders", "subscriptions": ["p-{0..3}", "007"], "alert_after": "1m", "place": false,
+			"min_workers": null, "start_within": null, "logs_url": null}`,
 	} {
 		got, err := readWorkloads(text)
 		require.NoError(t, err, "%q", text)
