@@ -40,11 +40,14 @@ func TestOnAClusterFluxUpgradesTheReleasedChart(t *testing.T) {
 	c.run("mkdir released", "tar -xzf "+root(t, "testdata/released")+"/*/source.tar.gz"+" -C released deploy/helm",
 		strings.Replace(commands[install], "deploy/", "released/deploy/", 1))
 	token := c.token()
+	const generation = "kubectl -n coordsvc get statefulset coordsvc -o jsonpath='{.metadata.generation}'"
+	c.run("helm upgrade coordsvc deploy/helm/coordsvc -n coordsvc --reuse-values --wait")
+	upgraded := c.run(generation)
 	c.run("helm package deploy/helm/coordsvc --version 0.1.0+0123456789ab",
 		"helm upgrade coordsvc coordsvc-*.tgz -n coordsvc --reuse-values --set flowSchema.enabled=true",
 		commands[dashboard])
 	assert.Equal(t, token, c.token())
-	assert.Equal(t, "1", c.run("kubectl -n coordsvc get statefulset coordsvc -o jsonpath='{.metadata.generation}'"))
+	assert.Equal(t, upgraded, c.run(generation), "the version that Flux gives the chart restarts no pod")
 	assert.NotContains(t, c.run("kubectl -n coordsvc get networkpolicy -o yaml"), "egress")
 	level := c.run("kubectl get prioritylevelconfiguration leader-election -o jsonpath='{.metadata.uid}'")
 	c.eventually("the Lease has the priority of elections", func() bool {
