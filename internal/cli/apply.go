@@ -67,7 +67,7 @@ func (f *applyFlags) command(cmd *cobra.Command) *cobra.Command {
 			return err
 		}
 		if n := len(files.skipped); n > 0 {
-			f.client.streams.warnf("%s: skipped, as is any document with apiVersion and kind (%d in all)", files.skipped[0], n)
+			f.client.streams.warnf("%s: skipped, because it is for Kubernetes (%d in all)", files.skipped[0], n)
 		}
 		return f.apply(cmd.Context(), files.setup)
 	}

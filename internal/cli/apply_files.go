@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -153,7 +154,9 @@ func (r *setupReader) readFile(file string) error {
 func (r *setupReader) readDocument(o origin, fileText string) error {
 	has := func(key string) bool { return o.index(key) >= 0 }
 	isWebhook := has(webhookKey)
-	if has("apiVersion") && has("kind") && !isWebhook && !has("group") {
+	// A kustomization may leave both keys out.
+	isForKubernetes := has("apiVersion") && has("kind") || strings.HasPrefix(filepath.Base(o.file), "kustomization.")
+	if isForKubernetes && !isWebhook && !has("group") {
 		r.skipped = append(r.skipped, o.at("kind"))
 		return nil
 	}
@@ -161,6 +164,8 @@ func (r *setupReader) readDocument(o origin, fileText string) error {
 		return err
 	}
 	switch {
+	case isWebhook && has("subscriptions"):
+		return fmt.Errorf("%s: put a line --- between a webhook and a workload", o.at(webhookKey))
 	case o.node.ShortTag() == "!!null", isWebhook && r.skipsWebhooks:
 		return nil
 	case isWebhook:

@@ -85,6 +85,7 @@ func TestSetupReader_NamesTheFileAndLineOfAMistake(t *testing.T) {
 		{"group:\u00a0g\nsubscriptions: []\n", "Line 1 has a no-break space"},
 		{"apiVersion: v1\nkind: List\ngroup: g\nsubscriptions: []\n", "there is no setting apiVersion"},
 		{"apiVersion: v1\nkind: List\n", "declares no workload and no webhook"},
+		{chat + "group: g\nsubscriptions: []\n", "line 1: put a line --- between a webhook and a workload"},
 		{"# nothing\n", "declares no workload and no webhook"},
 	} {
 		text, want := c[0], c[1]
@@ -119,7 +120,8 @@ func TestFilesIn_FollowsLinksAndStopsAtWhatItCannotRead(t *testing.T) {
 func TestSetupReader_ReadsOrdinaryFilesAsTheyAreMeant(t *testing.T) {
 	t.Parallel()
 	dir := saveFiles(t, map[string]string{
-		"kustomization.yaml": "apiVersion: kustomize.config.k8s.io/v1beta1\nkind: Kustomization\nresources: [a]\n",
+		"kustomization.yaml": "resources: [a]\n",
+		"service.yaml": "apiVersion: v1\nkind: Service\n",
 		"python.json":        "{\n\t" + `"group": "g", "subscriptions": ["\ud83d\ude80\/", "$all", "price-${1..2}"]}`,
 	})
 	for _, paths := range [][]string{{dir}, {dir + "/kustomization.yaml", dir + "/python.json"}} {

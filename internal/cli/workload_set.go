@@ -28,7 +28,7 @@ func workloadSetCommand(s *streams) *cobra.Command {
 		Long: `Change some settings of a group's workload, and keep the others and its subscriptions. A group without a
 workload gets one. KEY= restores a setting's default, and apply --help lists the settings.
 If you keep the workload in a file, add the setting there too, because apply replaces all settings.
-source=NAME moves the workload to another --source of apply.`,
+source= releases the workload from the files that have applied it, so that others can.`,
 		Example: "  coordsvc workload set images shared_subscriptions=true heartbeat_timeout=1m",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			group := args[0]

@@ -35,12 +35,13 @@ type DeclareOptions struct {
 // originAfter returns the origin that a declaration gives to a workload. Only a caller who has read the workload may
 // move it to another source.
 func (o *DeclareOptions) originAfter(old *model.Workload) (model.Origin, error) {
-	if o.Source != nil && old.Refuses(*o.Source) && o.IfUpdatedAt == nil {
-		return old.Origin, model.Invalid("/source", fmt.Sprintf("is %q, so other files declare this workload; "+
-			"to move it, remove it from those files, and run `coordsvc workload set %s source=%s`",
-			old.Source, spelling.ShellWord(old.Group), spelling.ShellWord(*o.Source)))
+	if o.Source == nil || o.IfUpdatedAt != nil || !old.Refuses(*o.Source, o.AppliedBy) {
+		return old.After(o.Source, o.AppliedBy), nil
 	}
-	return old.After(o.Source, o.AppliedBy), nil
+	owner := map[model.Applier]string{model.AppliedByAdmin: " of the service's admin", model.AppliedByTeam: " of a team"}
+	return old.Origin, model.Invalid("/source", fmt.Sprintf("is %q%s, so other files declare this workload; to move it, "+
+		"remove it from those files, run `coordsvc workload set %s source=`, and apply yours again",
+		old.Source, owner[old.AppliedBy], spelling.ShellWord(old.Group)))
 }
 
 // Declare replaces a group's workload.

@@ -1,8 +1,6 @@
 package model
 
 import (
-	"bytes"
-	"encoding/json/jsontext"
 	"regexp"
 	"slices"
 	"strings"
@@ -12,7 +10,7 @@ const (
 	// secretName matches the end of a name whose value is a secret. A plain "key" is not enough, because a primary key
 	// or a routing key is often what the reader of an error needs.
 	secretName = `(?:(?i:password|passwd|pwd|passphrase|secret|token|` +
-		`(?:api|access|secret|private|account|auth|license|signing|encryption|master)[_-]?key)|[A-Z\d]_(?:KEY|PASS))`
+		`(?:api|access|secret|private|account|auth|license|signing|encryption|master)[_-]?key(?:_base)?)|[A-Z\d]_(?:KEY|PASS))`
 	// quote may be escaped, because errors quote each other.
 	quote  = `\\*['"]`
 	quoted = `(?:b?\\*'([^']*[^'\\])|b?\\*"([^"]*[^"\\]))`
@@ -30,10 +28,10 @@ var (
 	// isProse matches a find whose value is a word of a sentence, as in "invalid token: expired", or has no letters,
 	// as in "unexpected token: }".
 	isProse = regexp.MustCompile(`(?:\s[A-Z]?[a-z]{0,15}|\s[A-Z]{1,5}|\s\d{1,4}|\s)[^\pL\d]*$`)
-	// isCount matches a find such as fencing_token=17.
-	isCount = regexp.MustCompile(`(?i)^token\W+\d+\W*$`)
+	// isHarmless matches a find such as fencing_token=17, PWD=/srv or token: '<'.
+	isHarmless = regexp.MustCompile(`^(?i:token)\W+\d*\W*$|^PWD=/`)
 
-	endsInSecretName = regexp.MustCompile(secretName + `$`)
+	endsInSecretName = regexp.MustCompile(`(?:` + secretName + `|(?i:authorization|cookie|^pass))$`)
 )
 
 //nolint:gochecknoglobals // constant
@@ -58,10 +56,13 @@ var nameRules = []maskRule{
 		regexp.MustCompile(`(?i:\bbearer|authorization\W+b?\W?(?:basic|token|apikey)) +([^\s'"\\,;]+)`),
 		regexp.MustCompile(`(?i) (?:tokens?|auth[a-z]*|scheme|header|prefix|credentials?|is|or|realm=|error=)\W*$`),
 	},
+	// A shell's variable may have any character, and ODBC puts such a password in braces. PWD is also a directory.
+	{pattern: regexp.MustCompile(`[A-Z](?:PASSWORD|_PASSWORD|_PASS|_SECRET)=([^\s'"\\][^\s'"]*)|(?i:pwd|password)=\{([^}]+)`)},
+	{pattern: regexp.MustCompile(`(?:PASSWORD|IDENTIFIED BY) '([^']+)`)},
 	// PGPASSWORD=x, password = 'x', and Go's {Password:x}.
-	{regexp.MustCompile(secretName + `(?:\s*=>?\s*` + quoted + `|=` + bare + `|:([^\s:/'"\\][^\s'"]*))`), isCount},
+	{regexp.MustCompile(secretName + `(?:\s*=>?\s*` + quoted + `|=` + bare + `|:([^\s:/'"\\][^\s'"]*))`), isHarmless},
 	// 'password': 'x' in Python, JSON or Ruby, and password: 'x' in Node.js or YAML.
-	{regexp.MustCompile(secretName + `(?:` + quote + `\s*(?::|=>)\s*(?:` + quoted + `|(\d+))|: +` + quoted + `)`), isCount},
+	{regexp.MustCompile(secretName + `(?:` + quote + `\s*(?::|=>)\s*(?:` + quoted + `|(\d+))|: +` + quoted + `)`), isHarmless},
 	// A header or a line of YAML has its name at the start.
 	{pattern: regexp.MustCompile(`(?m)^\s*[\w.-]*` + secretName + `: +([^\s'"]+)\s*$`)},
 	{regexp.MustCompile(secretName + `(?::| =) +` + bare), isProse},
@@ -78,7 +79,7 @@ func MaskSecrets(text string) string {
 		}
 	}
 	lower := strings.ToLower(text)
-	nameHints := []string{"pass", "pwd", "secret", "token", "key", "bearer", "authorization"}
+	nameHints := []string{"pass", "pwd", "secret", "token", "key", "bearer", "authorization", "identified"}
 	if slices.ContainsFunc(nameHints, func(hint string) bool { return strings.Contains(lower, hint) }) {
 		for _, rule := range nameRules {
 			text = rule.apply(text)
@@ -122,40 +123,6 @@ func (h *Heartbeat) MaskSecrets() {
 	for name, reason := range h.Cannot {
 		h.Cannot[name] = MaskSecrets(reason)
 	}
-}
-
-// MaskSecretsInJSON masks the string values of valid JSON, and keeps everything else as it is written.
-func MaskSecretsInJSON(text []byte) []byte {
-	var masked []byte
-	done := 0
-	name := ""
-	decoder := jsontext.NewDecoder(bytes.NewReader(text),
-		jsontext.AllowDuplicateNames(true), jsontext.AllowInvalidUTF8(true))
-	for {
-		if decoder.PeekKind() != '"' {
-			if _, err := decoder.ReadToken(); err != nil {
-				break
-			}
-			name = ""
-			continue
-		}
-		raw, _ := decoder.ReadValue()
-		unquoted, _ := jsontext.AppendUnquote(nil, raw) // it replaces invalid UTF-8
-		value := string(unquoted)
-		if within, tokens := decoder.StackIndex(decoder.StackDepth()); within == '{' && tokens%2 == 1 {
-			name = value
-			continue
-		}
-		if safe := maskValueOf(name, value); safe != value {
-			end := int(decoder.InputOffset())
-			masked, _ = jsontext.AppendQuote(append(masked, text[done:end-len(raw)]...), safe)
-			done = end
-		}
-	}
-	if done == 0 {
-		return text
-	}
-	return append(masked, text[done:]...)
 }
 
 func maskValueOf(name, value string) string {

@@ -39,6 +39,8 @@ func TestMaskSecrets(t *testing.T) {
 		{"user: ann\n  password: swordfish\nport: 1", "user: ann\n  password: ***\nport: 1"},
 		{"sent X-Api-Key: a1b2c3 to it", "sent X-Api-Key: *** to it"},
 		{"['mysql', '--password', 'swordfish'] --token t0ken", "['mysql', '--password', '***'] --token ***"},
+		{"PGPASSWORD=a&b;c psql SECRET_KEY_BASE=0f Pwd={a;b};", "PGPASSWORD=*** psql SECRET_KEY_BASE=** Pwd=***;"},
+		{"ALTER ROLE ann WITH PASSWORD 's3cret'", "ALTER ROLE ann WITH PASSWORD '***'"},
 		{"cut off: {'password': 'sword", "cut off: {'password': '***"},
 	} {
 		assert.Equal(t, c[1], MaskSecrets(c[0]))
@@ -49,6 +51,7 @@ func TestMaskSecrets(t *testing.T) {
 		"duplicate primary key=17", "Key (id)=(17) already exists", "routing_key=orders", "stale fencing_token=17",
 		"KeyError: 'password'", "invalid token: expired", "unexpected token: }", "the Bearer token is missing",
 		`password authentication failed for user "ann"`, "--password is required", "max_tokens=100", "at token.go:17",
+		"Unexpected token: '<'", "PWD=/srv/app OLDPWD=/srv",
 	} {
 		assert.Equal(t, text, MaskSecrets(text))
 	}
@@ -56,9 +59,13 @@ func TestMaskSecrets(t *testing.T) {
 
 func TestMaskSecretsInJSON_ChangesOnlyTheSecrets(t *testing.T) {
 	t.Parallel()
-	const text = `{"dsn" : "redis:\/\/:s3cret@cache", "id": 12345678901234567890, "a=b:c": [{"db_password": "x y z"}, "\u00e9"]}`
-	want := strings.NewReplacer(`\/\/:s3cret`, "//***", "x y z", "***").Replace(text)
-	assert.Equal(t, want, string(MaskSecretsInJSON([]byte(text))))
+	for _, text := range []string{
+		`{"id" : 12345678901234567890, "a=b:c": [{"db_password": "s3cret"}], "name": "\u00e9", "dsn": "x://s3cret@h"}`,
+		`{"headers": {"Authorization": "s3cret", "X-Api-Key": ["s3cret"], "Accept": "text"}}`,
+		`{"argv": ["x", "--password", "s3cret", "--host", "db"], "env": [{"name": "DB_PASSWORD", "value": "s3cret"}]}`,
+	} {
+		assert.Equal(t, strings.ReplaceAll(text, "s3cret", "***"), string(MaskSecretsInJSON([]byte(text))))
+	}
 	assert.Nil(t, MaskSecretsInJSON(nil))
 }
 

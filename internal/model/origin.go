@@ -31,9 +31,11 @@ type Origin struct {
 // IsManaged reports whether the next `coordsvc apply` may undo a change of the object.
 func (o Origin) IsManaged() bool { return o != Origin{} }
 
-// Refuses reports whether the object belongs to another source than the given one.
-func (o Origin) Refuses(source string) bool {
-	return o.Source != "" && source != "" && o.Source != source
+// Refuses reports whether the object belongs to another source than the given one. A team and the service's admin
+// cannot see each other's names, so their sources differ even if they have the same one.
+func (o Origin) Refuses(source string, by Applier) bool {
+	isOfOthers := o.AppliedBy != "" && by != "" && o.AppliedBy != by
+	return o.Source != "" && source != "" && (o.Source != source || isOfOthers)
 }
 
 // After returns the origin after a write. source is nil if the write names none, and by is "" unless the write comes
@@ -42,8 +44,7 @@ func (o Origin) After(source *string, by Applier) Origin {
 	if source != nil && (*source != o.Source || *source == "") {
 		o = Origin{Source: *source}
 	}
-	// If the service's admin runs a team's pipeline once, the admin's own `--prune` must still spare the team's objects.
-	if o.AppliedBy != AppliedByTeam {
+	if source != nil || o.Source == "" { // files without a name cannot claim an object of a source
 		o.AppliedBy = cmp.Or(by, o.AppliedBy)
 	}
 	return o

@@ -19,8 +19,7 @@ func TestOrigin_After(t *testing.T) {
 		"applied after an upgrade":     {unmarked, new("a"), AppliedByAdmin, ofAdmin},
 		"changed by hand":              {ofAdmin, new("a"), "", ofAdmin},
 		"changed by hand, unmarked":    {unmarked, new("a"), "", unmarked},
-		"a team takes its files over":  {ofAdmin, new("a"), AppliedByTeam, ofTeam},
-		"the admin runs a team's file": {ofTeam, new("a"), AppliedByAdmin, ofTeam},
+		"applied by other files": {ofAdmin, nil, AppliedByTeam, ofAdmin},
 		"moved":                        {ofTeam, new("b"), "", Origin{Source: "b"}},
 		"released":                     {Origin{"", AppliedByAdmin}, new(""), "", Origin{}},
 	} {

@@ -73,7 +73,7 @@ func (e *Webhooks) replaced(old, wanted *state.Webhook, setsSecret bool, now tim
 	switch {
 	case old.Format != wanted.Format:
 		return old, model.Invalid("/format", "cannot be changed; give the new webhook another name")
-	case old.Refuses(wanted.Source):
+	case old.Refuses(wanted.Source, wanted.AppliedBy):
 		return old, model.Invalid("/name", fmt.Sprintf("belongs to the source %q; choose another name, or take the "+
 			"webhook over with `coordsvc webhook set %s --source %s`", old.Source, old.Name,
 			spelling.ShellWord(wanted.Source)))

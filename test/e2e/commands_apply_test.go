@@ -111,11 +111,14 @@ func TestApplyKeepsSourcesAndTeamsApart(t *testing.T) {
 	assert.Equal(t, "nothing to change", apply(admin, "infra", chat+workloads("jobs", "shop-of-admin")))
 	assert.Equal(t, "workload shop-b removed webhook chat removed", apply(team, "infra", workloads("shop-a")))
 
+	assert.Contains(t, apply(team, "infra", workloads("shop-of-admin")), `source is "infra" of the service's admin`)
+	assert.Contains(t, apply(admin, "infra", chat+workloads("shop-a")), `source is "infra" of a team`)
+
 	assert.Contains(t, apply(operator, "infra", workloads("jobs", "new")),
 		"nothing was changed. --prune would remove the webhook chat, which needs a token with the scope admin")
 	assert.Len(t, items(t, s.with(admin).get("/v1/workloads")), 3)
 
-	assert.Contains(t, apply(admin, "other", workloads("jobs")), "run `coordsvc workload set jobs source=other`")
+	assert.Contains(t, apply(admin, "other", workloads("jobs")), "run `coordsvc workload set jobs source=`")
 	run(admin, "workload", "set", "jobs", "source=other")
 	assert.Contains(t, apply(admin, "other", workloads("new")), "the workload jobs stays") // as after an upgrade
 	assert.Contains(t, apply(admin, "other", workloads("jobs", "new")), "applied_by changes from null to admin")
