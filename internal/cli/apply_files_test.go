@@ -121,7 +121,7 @@ func TestSetupReader_ReadsOrdinaryFilesAsTheyAreMeant(t *testing.T) {
 	t.Parallel()
 	dir := saveFiles(t, map[string]string{
 		"kustomization.yaml": "resources: [a]\n",
-		"service.yaml": "apiVersion: v1\nkind: Service\n",
+		"service.yaml":       "apiVersion: v1\nkind: Service\n",
 		"python.json":        "{\n\t" + `"group": "g", "subscriptions": ["\ud83d\ude80\/", "$all", "price-${1..2}"]}`,
 	})
 	for _, paths := range [][]string{{dir}, {dir + "/kustomization.yaml", dir + "/python.json"}} {

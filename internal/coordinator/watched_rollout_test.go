@@ -10,7 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/rules/peers"
+	"github.com/coordsvc/coordsvc/internal/rules/deploys"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -141,7 +141,7 @@ func TestAnyPlacement_RecordsHowEachWatchedRunEnds(t *testing.T) {
 		assert.Equal(c.t,
 			[]string{"second 1:30 1:39 crashed", "second 1:00 1:09 cut_off", "old 0:00 1:01 moved"}, c.runs("a"))
 		assert.Equal(c.t, []string{"old 0:00 0:00 "}, c.runs("b"))
-		gaps := peers.HandoversSince(c.View(), "g", time.Time{}, time.Now().Add(-time.Second)).Gaps
+		gaps := deploys.HandoversSince(c.View(), "g", time.Time{}, time.Now().Add(-time.Second)).Gaps
 		assert.Equal(c.t, 6*time.Second, state.LongestGap(gaps), "the worker that was cut off has worked on")
 	})
 }

@@ -38,9 +38,11 @@ func (o *DeclareOptions) originAfter(old *model.Workload) (model.Origin, error) 
 	if o.Source == nil || o.IfUpdatedAt != nil || !old.Refuses(*o.Source, o.AppliedBy) {
 		return old.After(o.Source, o.AppliedBy), nil
 	}
-	owner := map[model.Applier]string{model.AppliedByAdmin: " of the service's admin", model.AppliedByTeam: " of a team"}
-	return old.Origin, model.Invalid("/source", fmt.Sprintf("is %q%s, so other files declare this workload; to move it, "+
-		"remove it from those files, run `coordsvc workload set %s source=`, and apply yours again",
+	owner := map[model.Applier]string{
+		model.AppliedByAdmin: " of the service's admin", model.AppliedByTeam: " of a team",
+	}
+	return old.Origin, model.Invalid("/source", fmt.Sprintf("is %q%s, so other files declare this workload; "+
+		"to move it, remove it from those files, run `coordsvc workload set %s source=`, and apply yours again",
 		old.Source, owner[old.AppliedBy], spelling.ShellWord(old.Group)))
 }
 

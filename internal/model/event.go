@@ -254,7 +254,7 @@ func (e Event) MarshalJSON() ([]byte, error) {
 		}
 	}
 	d := &e.Data
-	if (e.Type == EventSubscriptionOrphaned || e.Type == EventSubscriptionOrphanedEnded) && len(d.Subscriptions) == 0 {
+	if e.Type.IsOfOutage() && len(d.Subscriptions) == 0 {
 		return json.Marshal(struct {
 			plain
 			Data versionLoopData `json:"data"`
@@ -325,4 +325,10 @@ func MatchEventType(pattern string, t EventType) bool {
 	}
 	n := len(pattern)
 	return n > 2 && pattern[n-2:] == ".*" && len(t) >= n && string(t[:n-1]) == pattern[:n-1]
+}
+
+// IsOfOutage reports whether the event raises or ends the alarm about work that is down.
+func (t EventType) IsOfOutage() bool {
+	return t == EventSubscriptionOrphaned || t == EventSubscriptionOrphanedEnded ||
+		t == EventSubscriptionUnserved || t == EventSubscriptionServed
 }

@@ -24,13 +24,15 @@ func subscriptionEvents() []EventSpec {
 			Keys:    "group epoch subscription (peers)",
 		},
 		{
-			Type: EventSubscriptionUnserved, Tone: ToneAttention, Sentence: "Alarm: {work} stayed without a worker.",
-			Meaning: "No worker has run these declared subscriptions for the workload's `alert_after`, or " +
-				"they did not start within `start_within`. `instance_id` is their former owner, if a " +
-				"silence for that worker has delayed the event.",
-			Action:  "Look `reason` up in the runbook of `CoordsvcSubscriptionsUnserved`.",
-			Keys:    "group epoch subscriptions reason (instance_id)",
-			Reasons: "no_worker no_room gathering starting stopping failed resting awaiting_return claimed",
+			Type: EventSubscriptionUnserved, Tone: ToneAttention, Sentence: "Alarm: {work} did not run.",
+			Meaning: "Work that is declared, a member or placed has an outage: it has had no worker for the " +
+				"workload's `alert_after`, did not start within `start_within`, keeps stopping, is in a crash " +
+				"loop, or is a job in trouble. `instance_id` is its former owner, if a silence for that worker " +
+				"has delayed the event. `subscriptions` is empty if the crashing workers have none in common.",
+			Action: "Read `detail`, or look `reason` up in the runbook of `CoordsvcSubscriptionsUnserved`.",
+			Keys:   "group epoch subscriptions reason (instance_id) (detail) (crash_loop)",
+			Reasons: "no_worker no_room gathering starting stopping failed failing resting awaiting_return " +
+				"claimed",
 			Alarm: &AlarmSpec{
 				Ended: EventSubscriptionServed, Rank: 10,
 				Noun: NounSubscription, State: WordWithoutWorker,
@@ -82,10 +84,10 @@ func subscriptionEvents() []EventSpec {
 		{
 			Type: EventSubscriptionOrphaned, Tone: ToneAttention,
 			Sentence: "Alarm: {worker} left {work} without a worker.",
-			Meaning: "These subscriptions have had no worker for longer than `alert_after`, and no workload " +
-				"declares them. `instance_id` is the former owner. The alarm is also raised for a " +
-				"crash loop, a worker that flaps, and a job that fails, hangs or misses a run. " +
-				"`subscriptions` is empty if the crashing workers have no subscription in common.",
+			Meaning: "Watched work that no workload declares has an outage: it has had no worker for " +
+				"`alert_after`, keeps stopping, is in a crash loop, or is a job in trouble. `instance_id` is the " +
+				"worker that had it when the alarm was raised. `subscriptions` is empty if the crashing workers " +
+				"have none in common.",
 			Action: "Start or repair a worker for them, or dismiss the orphans.",
 			Keys:   "group epoch instance_id subscriptions (detail) (crash_loop)",
 			Alarm: &AlarmSpec{
@@ -97,7 +99,7 @@ func subscriptionEvents() []EventSpec {
 		},
 		{
 			Type: EventSubscriptionOrphanedEnded, Tone: ToneGood, Sentence: "The alarm for {work} ended.",
-			Meaning: "All orphans of the worker in `instance_id` are resolved.",
+			Meaning: "All outages that `subscription.orphaned` has reported with this `instance_id` are over.",
 			Action:  "Close the incident.",
 			Keys:    "group epoch instance_id subscriptions",
 		},

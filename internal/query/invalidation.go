@@ -87,7 +87,8 @@ func (rd *Reader) readChangeCounters() (*state.State, changeCounters) {
 
 // changedScopes returns the kinds of records that have changed between two snapshots of the counters.
 func changedScopes(v *state.State, known, now *changeCounters) (scopes []string) {
-	alarms := max(v.Stalls.Changed(), v.PeerAlarms.Changed(), v.CheckpointAlarms.Changed(), v.BusOutages.Changed(),
+	alarms := max(v.Stalls.Changed(), v.PeerAlarms.Changed(), v.Outages.Changed(),
+		v.CheckpointAlarms.Changed(), v.BusOutages.Changed(),
 		v.Crashes.Changed(), v.Rollouts.Changed(), v.WatchedRollouts.Changed(), v.RolloutLogs.Changed(),
 		v.Suspensions.Changed(), v.BusAlarms.Changed())
 	for _, s := range []struct {

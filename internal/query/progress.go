@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/rules/peers"
+	"github.com/coordsvc/coordsvc/internal/rules/deploys"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -70,7 +70,7 @@ func progressOf(v *state.State, group string, now time.Time) Progress {
 // activeRollout returns a group's current rollout, unless that has been on hold for so long that it is no longer shown.
 func activeRollout(v *state.State, group string, now time.Time) *state.Rollout {
 	r := v.CurrentRollout(group)
-	if r != nil && v.WatchedRollouts.Contains(r) && peers.JudgeRollout(v, r, now).Parked {
+	if r != nil && v.WatchedRollouts.Contains(r) && deploys.JudgeRollout(v, r, now).Parked {
 		return nil
 	}
 	return r
@@ -91,7 +91,7 @@ func shownRollout(v *state.State, group string, now time.Time) *state.Rollout {
 func movingTime(r *state.Rollout, samples []state.Sample, now time.Time) time.Duration {
 	elapsed := now.Sub(r.Start())
 	for i := 1; i < len(samples); i++ {
-		if still := samples[i].Time().Sub(model.Later(samples[i-1].Time(), r.Start())); still >= peers.OnHoldAfter {
+		if still := samples[i].Time().Sub(model.Later(samples[i-1].Time(), r.Start())); still >= deploys.OnHoldAfter {
 			elapsed -= still
 		}
 	}

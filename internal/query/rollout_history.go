@@ -9,8 +9,8 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/failures"
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/rules/deploys"
 	"github.com/coordsvc/coordsvc/internal/rules/notify"
-	"github.com/coordsvc/coordsvc/internal/rules/peers"
 	"github.com/coordsvc/coordsvc/internal/rules/placement"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
@@ -69,7 +69,7 @@ func (rd *Reader) rolloutRecords(v *state.State, group string, now time.Time) (r
 func rolloutRecordOf(v *state.State, r *state.Rollout, now time.Time) RolloutRecord {
 	record := RolloutRecord{Rollout: *r, Log: v.LogOf(r), Watched: v.WatchedRollouts.Contains(r)}
 	if record.Watched {
-		record.Judgement = peers.JudgeRollout(v, r, now)
+		record.Judgement = deploys.JudgeRollout(v, r, now)
 	} else {
 		record.Judgement = judgePlaced(v, r, &record.Log, now)
 	}
@@ -83,10 +83,10 @@ func rolloutRecordOf(v *state.State, r *state.Rollout, now time.Time) RolloutRec
 // judgePlaced returns the verdict on a rollout of placed work. It only reports what package placement has decided.
 func judgePlaced(v *state.State, r *state.Rollout, log *state.RolloutLog, now time.Time) model.Judgement {
 	if r.End != "" {
-		return peers.JudgeEnded(r)
+		return deploys.JudgeEnded(r)
 	}
 	is := func(verdict model.Verdict, outlook model.Outlook, phrase string) model.Judgement {
-		return model.Judgement{Verdict: verdict, Outlook: outlook, Subject: peers.SubjectOf(r), Phrase: phrase}
+		return model.Judgement{Verdict: verdict, Outlook: outlook, Subject: deploys.SubjectOf(r), Phrase: phrase}
 	}
 	hasWorkers := v.Peers.AnyOnNewVersion(r) ||
 		!r.Unlabelled() && slices.Contains(take(v.Peers.Versions(r.Group), maxSampled), r.Version)
@@ -111,7 +111,8 @@ func judgePlaced(v *state.State, r *state.Rollout, log *state.RolloutLog, now ti
 		lasting := is(model.VerdictProgressing, model.OutlookWell, "is going well")
 		lasting.Detail = "waiting for " + timeLeft
 		return lasting
-	case now.Sub(lastChange(r, log)) > peers.OnHoldAfter && v.Peers.CountWithStatus(r.Group, model.StatusDraining) == 0:
+	case now.Sub(lastChange(r, log)) > deploys.OnHoldAfter &&
+		v.Peers.CountWithStatus(r.Group, model.StatusDraining) == 0:
 		onHold := is(model.VerdictProgressing, model.OutlookOnHold, "is on hold")
 		onHold.Detail = "waiting for all work to run on this version"
 		if v.Peers.AnyOnOldVersion(r) {
@@ -130,7 +131,7 @@ func describeLasting(v *state.State, r *state.Rollout, now time.Time) string {
 	if left <= 0 || v.Peers.AnyOnOldVersion(r) || !v.Peers.AnyOnNewVersion(r) || v.Tally(r.Group).Missing() > 0 {
 		return ""
 	}
-	return peers.DescribeLasting(left)
+	return deploys.DescribeLasting(left)
 }
 
 // lastChange returns when a rollout's subscription counts last changed.
@@ -151,13 +152,13 @@ type gapCache struct {
 type cachedGaps struct {
 	rollout uint64
 	until   time.Time
-	gaps    peers.Handovers
+	gaps    deploys.Handovers
 }
 
-func (c *gapCache) get(v *state.State, r *state.Rollout, now time.Time) peers.Handovers {
+func (c *gapCache) get(v *state.State, r *state.Rollout, now time.Time) deploys.Handovers {
 	const largeGroup, keptFor = 2000, 10 * time.Second
 	if v.Tally(r.Group).Total()+v.Peers.CountIn(r.Group) < largeGroup {
-		return peers.HandoversSince(v, r.Group, r.BeganAt, now)
+		return deploys.HandoversSince(v, r.Group, r.BeganAt, now)
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -166,7 +167,7 @@ func (c *gapCache) get(v *state.State, r *state.Rollout, now time.Time) peers.Ha
 	}
 	maps.DeleteFunc(c.byGroup, func(_ string, kept cachedGaps) bool { return !now.Before(kept.until) })
 	if kept, found := c.byGroup[r.Group]; !found || kept.rollout != r.Number {
-		c.byGroup[r.Group] = cachedGaps{r.Number, now.Add(keptFor), peers.HandoversSince(v, r.Group, r.BeganAt, now)}
+		c.byGroup[r.Group] = cachedGaps{r.Number, now.Add(keptFor), deploys.HandoversSince(v, r.Group, r.BeganAt, now)}
 	}
 	return c.byGroup[r.Group].gaps
 }

@@ -6,7 +6,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/failures"
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/rules/peers"
+	"github.com/coordsvc/coordsvc/internal/rules/deploys"
 	"github.com/coordsvc/coordsvc/internal/rules/placement"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
@@ -80,12 +80,12 @@ func (rd *Reader) JudgeRollout(group, version string) (RolloutReport, error) {
 }
 
 // handoversOf may return figures that are a few seconds old while the judged version is still rolling out.
-func (rd *Reader) handoversOf(v *state.State, group string, report *RolloutReport) peers.Handovers {
+func (rd *Reader) handoversOf(v *state.State, group string, report *RolloutReport) deploys.Handovers {
 	r := v.WatchedRollouts.Current(group)
 	if r != nil && r.Version == report.judged().Name && report.Verdict == model.VerdictProgressing {
 		return rd.gaps.get(v, r, report.Now)
 	}
-	return peers.HandoversSince(v, group, report.began(report.Now), report.Now)
+	return deploys.HandoversSince(v, group, report.began(report.Now), report.Now)
 }
 
 func (r *RolloutReport) countStep(x *state.Placement, step *state.Step) {
@@ -116,7 +116,7 @@ func badRunsByVersion(v *state.State, group string, since time.Time) map[string]
 			}
 		}
 	}
-	peers.CountCrashedRuns(v, group, since, counts)
+	deploys.CountCrashedRuns(v, group, since, counts)
 	return counts
 }
 
@@ -134,13 +134,13 @@ func (rd *Reader) baseReport(v *state.State, group, version string, now time.Tim
 	}
 	switch {
 	case report.Watched:
-		report.Judgement = peers.JudgeVersion(v, group, judged.Name, now, rd.lastHeardFunc(now))
-		report.WaitingFor = peers.WhyNotComplete(v, group, judged.Name, now, rd.lastHeardFunc(now))
+		report.Judgement = deploys.JudgeVersion(v, group, judged.Name, now, rd.lastHeardFunc(now))
+		report.WaitingFor = deploys.WhyNotComplete(v, group, judged.Name, now, rd.lastHeardFunc(now))
 	case len(judged.Failing) > 0:
 		report.Verdict = model.VerdictFailing
 	case report.hasReplacedAll(v, group) && isSettled(v, group, judged, rd.lastHeardFunc(now)):
 		report.Verdict = model.VerdictComplete
-	case peers.IsAtRest(v, group):
+	case deploys.IsAtRest(v, group):
 		report.Judgement = judgeAtRest(v, group, judged.Name)
 	default:
 		report.Verdict = model.VerdictProgressing
@@ -205,7 +205,7 @@ func isSettled(v *state.State, group string, judged *VersionReport, heard func(*
 		owner := v.Peers.LookUp(group, x.Owner.ID)
 		works := x.IsWorking() && x.Preparation == nil && !x.Failing() && !marked &&
 			owner != nil && !heard(owner).Before(placement.WorkedAt(v, x, mustLast))
-		downBefore := !x.Owned() && x.Unserved && x.Streak == 0 && x.DownSince.Before(judged.Began)
+		downBefore := !x.Owned() && x.IsUnserved() && x.Streak == 0 && x.DownSince.Before(judged.Began)
 		if !works && !downBefore && !placement.IsExcused(v, x, newest) {
 			return false
 		}

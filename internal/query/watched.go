@@ -106,7 +106,7 @@ func (rd *Reader) describeAny(v *state.State, now time.Time, k model.Subscriptio
 	p.Since = cmp.Or(p.Status.Since, now)
 	if row := v.Row(k.Group, k.Subscription); p.Status.State == health.Waiting || row == state.RowUnserved {
 		p.DownSince = p.Since
-		p.Unserved = p.Status.NeedsPerson
+		p.Placement = p.WithAlarm(p.Status.NeedsPerson)
 	}
 	rd.addPeers(v, &p)
 	return p

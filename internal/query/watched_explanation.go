@@ -7,7 +7,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/rules/health"
-	"github.com/coordsvc/coordsvc/internal/rules/peers"
+	"github.com/coordsvc/coordsvc/internal/rules/outages"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -94,7 +94,7 @@ func watchedSteps(d *state.Draft, k model.SubscriptionKey, status *health.Status
 		next = append(next, Step{What: "An alarm is raised.", At: model.Later(due, d.QuietUntil)})
 	}
 	if former := v.Peers.OrphanOwner(k.Group, k.Subscription); former != nil {
-		if at := peers.DismissalTime(d, former.RefTo(former.Episode.Find(k.Subscription))); !at.IsZero() {
+		if at := outages.DismissalTime(d, former.RefTo(former.Episode.Find(k.Subscription))); !at.IsZero() {
 			next = append(next, Step{What: "It is dismissed, because the workload has dismiss_after.", At: at})
 		}
 	}

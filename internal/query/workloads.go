@@ -8,8 +8,8 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/model/ranges"
+	"github.com/coordsvc/coordsvc/internal/rules/deploys"
 	"github.com/coordsvc/coordsvc/internal/rules/health"
-	"github.com/coordsvc/coordsvc/internal/rules/peers"
 	"github.com/coordsvc/coordsvc/internal/rules/placement"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
@@ -208,7 +208,7 @@ func (rd *Reader) Runs(k model.SubscriptionKey) []Run {
 	v := rd.view()
 	runs := runsOf(v, k)
 	if x := v.Placements.LookUp(k.Group, k.Subscription); x == nil || !isPlaced(v, x) {
-		runs = slices.Concat(runs, peers.RunsOf(v, k.Group, k.Subscription))
+		runs = slices.Concat(runs, deploys.RunsOf(v, k.Group, k.Subscription))
 		slices.SortStableFunc(runs, func(a, b state.Run) int { return b.GrantedAt.Compare(a.GrantedAt) })
 	}
 	return rd.allWithLogs(v, runs)

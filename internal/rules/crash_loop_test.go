@@ -225,6 +225,6 @@ func TestUpdateCrashes_ContinuesTheLoopOfAReleasedLeader(t *testing.T) {
 	require.NoError(t, w.draft.Load(map[string][]byte{"peer/default/a": stored}))
 	w.draft.EnqueueAll()
 	w.tick()
-	assert.Equal(t, "a", w.draft.Crashes.Of(model.DefaultGroup, "s").AlarmID)
+	assert.Equal(t, []string{"subscription.orphaned a [s]"}, w.alarms())
 	assert.Equal(t, 4, w.crashes())
 }

@@ -12,38 +12,21 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-func TestForgetDeparted_NoEvictionEndsAnAlarm(t *testing.T) {
+func TestForgetDeparted_KeepsOneCrashedWorkerForItsAlarm(t *testing.T) {
 	t.Parallel()
-	for name, c := range map[string]struct {
-		dismissAfter time.Duration
-		evict        func(*crew)
-	}{
-		"memory is short": {0, func(c *crew) {
-			c.rules.Memory = func() model.MemoryUse { return model.MemoryUse{Fill: 2} }
-			c.tick()
-		}},
-		"another group needs the room of a last worker": {time.Second, func(c *crew) {
-			c.rules.MaxPeers = 1
-			c.beat(&model.Heartbeat{Group: "other", InstanceID: "b"})
-		}},
-	} {
-		w := newCrew(t)
-		w.declare(func(w *model.Workload) { scalesToZero(w, c.dismissAfter) })
-		w.lost("a", "s")
-		w.waits(timeout + 1)
-		w.waits(2 * time.Minute)
-		c.evict(w)
-		require.Nil(t, w.peer("a"), name)
-		for range 2 {
-			assert.Equal(t, health.Down, w.level(), name)
-			w.waits(2 * time.Hour)
-		}
-		unresolved := func(o state.OrphanRef) bool { return o.State != model.OrphanResolved }
-		for _, o := range w.draft.Orphans(model.DefaultGroup, unresolved).First(1) {
-			w.dismisses(o.InstanceID, o.Subscription)
-			assert.Equal(t, health.Fine, w.level(), name)
-		}
-	}
+	c := newCrew(t)
+	c.lost("a", "s")
+	c.lost("b", "u")
+	c.waits(timeout + 1)
+	c.waits(2 * time.Minute)
+	c.rules.Memory = func() model.MemoryUse { return model.MemoryUse{Fill: 2} }
+	c.waits(2 * time.Hour)
+	require.Equal(t, 1, c.draft.Peers.Len())
+	assert.Equal(t, health.Down, c.level())
+	unresolved := func(o state.OrphanRef) bool { return o.State != model.OrphanResolved }
+	kept := c.draft.Orphans(model.DefaultGroup, unresolved).First(1)[0]
+	c.dismisses(kept.InstanceID, kept.Subscription)
+	assert.Equal(t, health.Fine, c.level())
 }
 
 func TestDeclare_AnOutageKeepsItsAlarmAndItsAge(t *testing.T) {

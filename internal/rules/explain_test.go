@@ -55,7 +55,7 @@ func TestExplain_NamesTheReasonEachWorkerAndTheNextStep(t *testing.T) {
 		"Its last run has failed, and it waits for its next try.",
 		"b: ", "c: is as good, but its id sorts later",
 		"a: has just started, or has had recent bad runs", "d: does not offer it",
-		"It is retried. [1s]", "The alarm subscription.unserved is raised, unless it runs by then. [30s]",
+		"It is retried. [1s]", "An alarm is raised, unless it runs by then. [30s]",
 	}, c.explained("s"))
 	c.wait(time.Second)
 	assert.Equal(t, "b", c.record("s").Owner.ID, "as explained")

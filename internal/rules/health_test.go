@@ -42,9 +42,10 @@ func TestHealth_NeedsAPersonExactlyWhileTheAlarmIsOpen(t *testing.T) {
 		status := health.Of(&c.draft.State, c.now, model.SubscriptionKey{Group: x.Group, Subscription: "s"})
 		group := health.OfGroup(&c.draft.State, c.now, x.Group)
 		assert.Equal(t, fmt.Sprint(tc.state, " ", tc.level), fmt.Sprint(status.State, " ", group.Level), name)
-		assert.Equal(t, []bool{x.Unserved, x.Unserved}, []bool{status.NeedsPerson, group.Level.NeedsPerson()}, name)
+		assert.Equal(t, []bool{x.IsUnserved(), x.IsUnserved()},
+			[]bool{status.NeedsPerson, group.Level.NeedsPerson()}, name)
 		assert.Contains(t, group.Reason, status.Cause, name)
-		if x.Unserved {
+		if x.IsUnserved() {
 			assert.Equal(t, []time.Time{x.DownSince, x.DownSince}, []time.Time{status.Since, group.Since}, name)
 		}
 	}

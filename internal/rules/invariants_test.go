@@ -72,7 +72,7 @@ func placementInvariants(x *state.Placement) map[string]bool {
 		"a streak of known bad runs":                          0 <= x.Streak && x.Streak <= len(x.BadRuns),
 		"few bad runs":                                        len(x.BadRuns) <= maxBadRuns,
 		"no run while free":                                   !free || x.Run == state.RunState{},
-		"an alarm only while it is down":                      !x.Unserved || !x.DownSince.IsZero(),
+		"an alarm only while it is down":                      !x.IsUnserved() || !x.DownSince.IsZero(),
 	}
 }
 

@@ -140,7 +140,7 @@ func TestUpdateJobs(t *testing.T) {
 			l.passes(time.Minute)
 			assert.Regexp(l.t, idle, l.summary())
 			l.passes(jobPeriod)
-		}, []string{"40s orphaned [s]", "1m0s orphaned_ended [s]", "6m30s orphaned [s]"}, "has missed a run"},
+		}, []string{"40s unserved [s]", "1m0s served [s]", "6m30s unserved [s]"}, "has missed a run"},
 		"a quick retry": {func(l *timeline) {
 			l.beginsRun("a")
 			l.exits("a", bad)
@@ -194,6 +194,9 @@ func TestUpdateJobs(t *testing.T) {
 		for _, story := range []string{"good runs", "a quick retry", "only a success ends the alarm"} {
 			c := cases[story]
 			if name != "min_workers" || c.pages == nil {
+				if name == "declared" && c.pages != nil {
+					c.pages = []string{"40s unserved [s]", "5m0s served [s]"}
+				}
 				c.story = func(l *timeline) { setUp(l); cases[story].story(l) }
 				playTimelines(t, map[string]timelineCase{name + ", " + story: c})
 			}

@@ -34,7 +34,7 @@ func (w *world) level() health.Level {
 	return health.OfGroup(&w.draft.State, w.now, model.DefaultGroup).Level
 }
 
-func TestFindLostGroup_RaisesOneAlarmThatOutlastsTheDismissalAndTheRetention(t *testing.T) {
+func TestDismissalTime_KeepsTheOrphansOfTheLastWorkersIfTheyHaveCrashed(t *testing.T) {
 	t.Parallel()
 	for _, dismissAfter := range []time.Duration{time.Second, alertAfter, time.Hour} {
 		c := withDismissAfter(t, dismissAfter)
@@ -48,14 +48,13 @@ func TestFindLostGroup_RaisesOneAlarmThatOutlastsTheDismissalAndTheRetention(t *
 			c.status(at, "a")
 			assert.Empty(t, c.alarms())
 		}
-		assert.Equal(t, model.ResolvedDismissed, c.peer("a").Episode.Find("cache-a").Resolution)
 		group := health.OfGroup(&c.draft.State, c.now, model.DefaultGroup)
 		assert.Equal(t, health.Down, group.Level)
-		assert.Contains(t, group.Reason, "its last 2 workers went stale")
+		assert.Contains(t, group.Reason, "a went stale 41 days ago, like b")
 	}
 }
 
-func TestFindLostGroup_EndsWhenAWorkerJoinsOrTheLastOnesAreForgotten(t *testing.T) {
+func TestDismissalTime_AppliesAgainWhenAWorkerJoins(t *testing.T) {
 	t.Parallel()
 	for name, end := range map[string]func(*crew){
 		"a new worker, which leaves again": func(c *crew) {
@@ -81,7 +80,7 @@ func TestFindLostGroup_EndsWhenAWorkerJoinsOrTheLastOnesAreForgotten(t *testing.
 		require.Equal(t, health.Down, c.level())
 		end(c)
 		assert.Equal(t, health.Fine, c.level(), name)
-		assert.Zero(t, c.draft.Peers.LastOfGroup(model.DefaultGroup).Len, name)
+		assert.Zero(t, c.draft.Outages.Len(), name)
 	}
 }
 

@@ -192,7 +192,7 @@ func TestRetire_AForcedAndRemovedMemberLeavesNoAlarmAndNoOrphan(t *testing.T) {
 	c := servingMember(t)
 	c.drop("t-1")
 	c.wait(time.Minute)
-	assert.False(t, c.record("t-1").Unserved)
+	assert.False(t, c.record("t-1").IsUnserved())
 	require.True(t, c.edit(model.RemedyForce, "t-1"))
 	delete(c.beating, "a")
 	c.wait(2 * timeout)

@@ -4,7 +4,9 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/rules/deploys"
 	"github.com/coordsvc/coordsvc/internal/rules/notify"
+	"github.com/coordsvc/coordsvc/internal/rules/outages"
 	"github.com/coordsvc/coordsvc/internal/rules/peers"
 	"github.com/coordsvc/coordsvc/internal/rules/placement"
 	"github.com/coordsvc/coordsvc/internal/rules/takeover"
@@ -35,10 +37,13 @@ func (r *Rules) Heartbeat(d *state.Draft, hb *model.Heartbeat, alive bool, seen 
 // Reconcile updates the records that earlier changes marked as dirty, and those whose deadlines have passed. It stops
 // when the ledger entry is full, and continues in the next entry.
 func (r *Rules) Reconcile(d *state.Draft) {
+	d.SaveMigrated()
 	peers.ForgetRestoredPeers(d)
 	r.Peers().ExpireDrains(d)
 	for _, step := range []func(*state.Draft){
 		// First, apply the consequences of recent changes.
+		peers.RetireRemovedNames,
+		deploys.RecordExits,
 		r.reconcilePeers,
 		r.Peers().ReconcileOrphans,
 		r.Peers().UpdateJobs,
@@ -53,8 +58,9 @@ func (r *Rules) Reconcile(d *state.Draft) {
 		peers.ExpireDirectives,
 		r.Peers().AnnounceConflicts,
 		r.Peers().EndSteadyStreaks,
-		r.Peers().UpdateRollouts,
-		peers.UpdateStaffing,
+		deploys.Rules{Config: &r.Config}.UpdateRollouts,
+		outages.UpdateStaffing,
+		outages.Update,
 		peers.RaiseDueAlarms,
 		placement.AnnounceCheckpointAlarms,
 		notify.AnnounceBrokenWebhooks,
@@ -104,6 +110,7 @@ func (r *Rules) reconcilePeer(d *state.Draft, m state.DirtyPeer, p *state.Peer) 
 	}
 	takeover.ExpirePlanned(d, m.Name, p)
 	peers.UpdateAlarms(d, m.Name, p)
+	outages.NoteIdleCrash(d, p)
 	notify.ForgetWithheld(d, m.Name)
 	peers.EndAnsweredDirectives(d, m.Name, p)
 	peers.UpdateStalls(d, m.Name, p)

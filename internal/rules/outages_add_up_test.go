@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/assert"
 
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/rules/peers"
+	"github.com/coordsvc/coordsvc/internal/rules/deploys"
 )
 
 // succession lets one process after another run s for the given times, and then starts one that stays.
@@ -76,62 +76,13 @@ func TestWhyNotComplete_AStreakThatIsNoLoopHoldsForAMinute(t *testing.T) {
 	l.succession(func(_ int, hb *model.Heartbeat) { onVersion("v1")(hb) },
 		func(id string) { l.exits(id, model.IntentHealthFailure) }, 5*time.Minute)
 	waitsFor := func() string {
-		return peers.WhyNotComplete(&l.draft.State, model.DefaultGroup, "v1", l.now, l.draft.LastHeard)
+		return deploys.WhyNotComplete(&l.draft.State, model.DefaultGroup, "v1", l.now, l.draft.LastHeard)
 	}
 	l.passes(55 * time.Second)
 	assert.Contains(t, waitsFor(), "a worker to last for 1m0s")
 	l.passes(10 * time.Second)
 	assert.Empty(t, waitsFor())
 	assert.Equal(t, 1, l.world.crashes())
-}
-
-// freezes lets the worker a fall silent and come back, several times.
-func (l *timeline) freezes(times int, length time.Duration) {
-	for range times {
-		hb := l.vanishes("a")
-		l.passes(length)
-		l.alive["a"] = hb
-		l.passes(10 * time.Second)
-	}
-}
-
-func TestFindFlapping_AddsOutagesUp(t *testing.T) {
-	t.Parallel()
-	flap := func(l *timeline) {
-		l.starts("a", nil, "s")
-		l.freezes(7, 35*time.Second)
-	}
-	playTimelines(t, map[string]timelineCase{
-		"it keeps freezing": {
-			flap, []string{"2m10s orphaned [s]"}, "1 subscription is on a worker that flaps: a flaps",
-		},
-		"its work is declared": {func(l *timeline) {
-			l.declare(nil, "s")
-			flap(l)
-		}, []string{"2m10s orphaned [s]"}, "a flaps"},
-		"it becomes steady": {func(l *timeline) {
-			flap(l)
-			l.passes(10 * time.Minute)
-		}, []string{"2m10s orphaned [s]", "15m10s orphaned_ended [s]"}, "^fine"},
-		"it restarts": {func(l *timeline) {
-			flap(l)
-			l.starts("a", func(hb *model.Heartbeat) { hb.Incarnation = "new" }, "s")
-		}, []string{"2m10s orphaned [s]", "5m15s orphaned_ended [s]"}, "^fine"},
-		"it is replaced": {func(l *timeline) {
-			flap(l)
-			l.exits("a", model.IntentGraceful)
-			l.passes(10 * time.Second)
-			l.starts("b", nil, "s")
-		}, []string{"2m10s orphaned [s]", "5m25s orphaned_ended [s]"}, "^fine"},
-		"its outages are short": {func(l *timeline) {
-			l.starts("a", nil, "s")
-			l.freezes(4, 20*time.Second)
-		}, nil, "^fine"},
-		"others share its work": {func(l *timeline) {
-			l.consumers(0)
-			l.freezes(7, 35*time.Second)
-		}, nil, "^fine"},
-	})
 }
 
 func TestOfAlarm_GivesAdviceThatHidesNothing(t *testing.T) {

@@ -45,10 +45,10 @@ func TestUpdateAlarms_TheAlarmOfOrphansEndsWithTheLastOne(t *testing.T) {
 	w.status(time.Minute, "a")
 	w.beats(time.Minute, "b", 0, "s")
 	assert.Empty(t, w.alarms())
-	assert.Equal(t, 1, w.draft.PeerAlarms.CountIn(model.DefaultGroup, model.EventSubscriptionOrphaned))
+	assert.Equal(t, 1, w.draft.Outages.CountIn(model.DefaultGroup, model.EventSubscriptionOrphaned))
 	w.beats(time.Minute, "b", 0, "s", "u")
 	assert.Equal(t, []string{"subscription.orphaned_ended a [u]"}, w.alarms())
-	assert.Zero(t, w.draft.PeerAlarms.Len())
+	assert.Zero(t, w.draft.Outages.Len())
 }
 
 func TestDismissalOf_EndsOnlyUndeclaredOrphansAndTheirAlarm(t *testing.T) {

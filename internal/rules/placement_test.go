@@ -124,7 +124,7 @@ func serving2(t testing.TB, change func(*model.Workload)) *crew {
 
 func TestPlace_AppliesEachDeadlineOnTime(t *testing.T) {
 	t.Parallel()
-	unserved := func(c *crew) bool { return c.record("s").Unserved }
+	unserved := func(c *crew) bool { return c.record("s").IsUnserved() }
 	owner := func(id string) func(*crew) bool { return func(c *crew) bool { return c.record("s").Owner.ID == id } }
 	for name, c := range map[string]struct {
 		begin func(testing.TB) *crew
@@ -303,7 +303,7 @@ func TestPlace_UnwantedSubscriptionIsOrphanedOnlyByACrash(t *testing.T) {
 	assert.Equal(t, model.ResolvedRetired, c.peer("a").Episode.Find("old").Resolution)
 	assert.Nil(t, c.record("old"))
 	assert.Equal(t, model.OrphanOpen, c.peer("b").Episode.Find("lost").State)
-	assert.True(t, c.record("lost").Unserved)
+	assert.True(t, c.record("lost").IsUnserved())
 }
 
 func TestPause_LeavesNoOrphanAndRefusesClaims(t *testing.T) {

@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/rules/deploys"
 	"github.com/coordsvc/coordsvc/internal/rules/health"
 	"github.com/coordsvc/coordsvc/internal/rules/notify"
 	"github.com/coordsvc/coordsvc/internal/rules/peers"
@@ -252,7 +253,7 @@ func TestUpdateCrashes_AReplacementHidesNoCrashLoop(t *testing.T) {
 			w.waits(timeout / 3)
 		}
 		assert.Zero(t, w.draft.Peers.CountWatched(model.DefaultGroup))
-		assert.Contains(t, peers.WhyNotComplete(&w.draft.State, model.DefaultGroup, "", w.now, w.draft.LastHeard),
+		assert.Contains(t, deploys.WhyNotComplete(&w.draft.State, model.DefaultGroup, "", w.now, w.draft.LastHeard),
 			"a worker that takes over from the replacement "+id)
 		w.ends(id, model.IntentPreemption, true)
 	}

@@ -108,9 +108,13 @@ func TestForget_GivesAPeerWithSeveralHeartbeatsAMinuteToReturn(t *testing.T) {
 	for beyondHalf, kept := range map[time.Duration]bool{0: false, 1: true} {
 		r, d := emptyService()
 		d.Open(start)
-		hb := &model.Heartbeat{Group: "g", InstanceID: "a", Subscriptions: []string{"s"}}
-		_, err := r.Heartbeat(d, hb, false, model.Seen{Newest: true})
-		require.NoError(t, err)
+		for _, id := range []string{"a", "kept for its alarm"} {
+			hb := &model.Heartbeat{Group: "g", InstanceID: id, Subscriptions: []string{id}}
+			_, err := r.Heartbeat(d, hb, false, model.Seen{Newest: true})
+			require.NoError(t, err)
+		}
+		d.Open(start.Add(time.Minute))
+		r.Peers().ExpirePeer(d, state.Name("g", "kept for its alarm"), start)
 		d.Open(start.Add(time.Hour))
 		r.Peers().ExpirePeer(d, state.Name("g", "a"), start.Add(r.Timeout(d, "g")/2+beyondHalf))
 		r.Memory = func() model.MemoryUse { return model.MemoryUse{Fill: 2} }

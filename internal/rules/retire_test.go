@@ -1,6 +1,7 @@
 package rules
 
 import (
+	"fmt"
 	"testing"
 	"time"
 
@@ -23,7 +24,7 @@ func failingUndeclared(t *testing.T) *crew {
 		c.failAndRetry()
 	}
 	c.fail("a", "s")
-	require.True(t, c.record("s").Unserved)
+	require.True(t, c.record("s").IsUnserved())
 	return c
 }
 
@@ -45,7 +46,7 @@ func TestRetire_KeepsTheAlarmOfAFailingSubscriptionWhoseWorkerThenCrashes(t *tes
 			crash(c)
 			c.wait(time.Minute)
 			require.NotNil(t, c.record("s"))
-			assert.True(t, c.record("s").Unserved)
+			assert.True(t, c.record("s").IsUnserved())
 
 			orphan := c.peer("a").Episode.Find("s")
 			require.Equal(t, model.OrphanOpen, orphan.State)
@@ -57,10 +58,43 @@ func TestRetire_KeepsTheAlarmOfAFailingSubscriptionWhoseWorkerThenCrashes(t *tes
 	}
 }
 
-func TestRetire_DeletesAFailingSubscriptionWhoseWorkerDrains(t *testing.T) {
+func TestRetire_NeedsMoreThanTheLastWorkersLeaving(t *testing.T) {
 	t.Parallel()
-	c := failingUndeclared(t)
-	c.finish("a")
-	c.wait(time.Minute)
-	assert.Nil(t, c.record("s"))
+	nothing := func(*crew) {}
+	ended := []string{"subscription.unserved  [s]", "subscription.served  [s]"}
+	for name, c := range map[string]struct {
+		before, after func(*crew)
+		want          []string
+	}{
+		"no worker follows":      {nothing, nothing, ended[:1]},
+		"a worker offers others": {nothing, func(c *crew) { c.join("b", "u") }, ended},
+		"it is dismissed":        {nothing, func(c *crew) { c.dismisses("a", "s") }, ended},
+		"the group scales to zero": {
+			func(c *crew) { c.declare(func(w *model.Workload) { scalesToZero(w, 0) }) }, nothing, nil,
+		},
+		"the name was removed": {func(c *crew) {
+			c.declare(nil, "s")
+			c.declare(nil)
+		}, nothing, nil},
+	} {
+		w := newCrew(t)
+		w.join("a", "s")
+		w.wait(gatherFor)
+		w.obey("a")
+		c.before(w)
+		w.finish("a")
+		w.wait(time.Minute)
+		c.after(w)
+		w.wait(time.Second)
+		var pages []string
+		for _, entry := range w.draft.Events.All() {
+			for _, stored := range entry.Events {
+				if e := stored.Decode(); e.Type.IsOfOutage() {
+					pages = append(pages, fmt.Sprint(e.Type, "  ", e.Data.Subscriptions))
+				}
+			}
+		}
+		assert.Equal(t, c.want, pages, name)
+		assert.Equal(t, len(c.want) == 1, w.record("s") != nil, name)
+	}
 }

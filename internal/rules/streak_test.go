@@ -240,9 +240,9 @@ func TestPlace_AnInterruptedSlowStartRaisesNoAlarm(t *testing.T) {
 	c.wait(time.Minute)
 	c.leaves(c.now.Sub(start), "a", time.Hour)
 	c.wait(30*time.Second - 1)
-	require.False(t, c.record("s").Unserved)
+	require.False(t, c.record("s").IsUnserved())
 	c.wait(1)
-	assert.True(t, c.record("s").Unserved, "its owner has not stopped within alert_after")
+	assert.True(t, c.record("s").IsUnserved(), "its owner has not stopped within alert_after")
 }
 
 func TestUpdateAlarm_ARetryThatRunsDelaysTheAlarmUntilItFails(t *testing.T) {
@@ -259,6 +259,6 @@ func TestUpdateAlarm_ARetryThatRunsDelaysTheAlarmUntilItFails(t *testing.T) {
 			c.fail("a", "s")
 		}
 		c.obey("a")
-		assert.Equal(t, fails, c.record("s").Unserved)
+		assert.Equal(t, fails, c.record("s").IsUnserved())
 	}
 }

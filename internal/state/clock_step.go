@@ -71,6 +71,9 @@ func (d *Draft) shift(t *anyTable, name string, before any, by time.Duration) {
 	case *Rollout:
 		replaceRecord(d, t, name, current, r)
 		d.shiftLog(r, by)
+	case *Job, *Outage:
+		replaceRecord(d, t, name, current, r)
+		d.EnqueueOutage(name)
 	default:
 		replaceRecord(d, t, name, current, r)
 	}

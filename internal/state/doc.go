@@ -38,7 +38,7 @@
 //	secret/             the key that signs sessions, and the issuers' keys
 //	secret/workload/    a group's declaration
 //	secret/offer/       a can_serve list, shared by the healthy workers that send it
-//	secret/placement/   a declared subscription: its owner, token, pause and alarm
+//	secret/placement/   a declared subscription: its owner, token and pause
 //	secret/fleet/       when the placed workers of a group last changed
 //	secret/stall/       a subscription that is stalled on a peer
 //	secret/runs/        the runs that ended in one entry
@@ -53,7 +53,8 @@
 //	secret/checkpoint-alarm/  an alarm about a checkpoint that has gone back, or is not stored
 //	secret/former/      a value that a checkpoint had, for an undo
 //	secret/earlier/     such a value, after a later loss with the same cause
-//	secret/peer-alarm/  an alarm about a peer's orphans, or about a stuck or overdue peer
+//	secret/peer-alarm/  an alarm about a stuck or overdue peer
+//	secret/outage/      a subscription's alarm because its work is down, and its stops that add up
 //	secret/crashes/     the successive crashes of a subscription whose workers choose it
 //	secret/job/         a subscription whose workers say when their next run is due
 //	secret/staffing/    since when a group has had too few workers, or no work

@@ -10,14 +10,13 @@ import (
 // dirty has the queues of records that the rules must evaluate again. Records that do not fit into one ledger entry
 // stay queued for the next.
 type dirty struct {
+	outageQueues
+
 	// dirtyOrphans queues the orphans that the rules must check again. A peer's name as the key stands for all its
 	// orphans. The peer's name joined with a subscription stands for one orphan.
 	dirtyOrphans tree.Set
 	// dirtyPeers has the changed peers, in the order of their changes.
 	dirtyPeers []DirtyPeer
-	// dirtyAlarms names the peers whose alarms must be updated because a crash loop has changed. It is a set, because
-	// one worker may be part of a thousand loops.
-	dirtyAlarms tree.Set
 	// dirtyJobs and dismissedJobs name the jobs to evaluate and to dismiss, and dirtyStaffing the groups whose workers
 	// must be counted.
 	dirtyJobs, dismissedJobs, dirtyStaffing tree.Set
@@ -25,11 +24,15 @@ type dirty struct {
 	dirtyClaims tree.Set
 	// dirtyAssigned names the assigned subscriptions whose orphans have been dismissed or removed.
 	dirtyAssigned tree.Set
+	// removedNames has the subscriptions that a workload has stopped declaring.
+	removedNames tree.Set
 	// restoredPeers names the peers whose records may be from a backup.
 	restoredPeers tree.Set
 	// dirtyWatched names the groups whose watched rollout may have changed, and runChanges has what happened in each.
 	dirtyWatched tree.Set
 	runChanges   map[string][]RunChange
+	// exits has the ends of processes that a rollout may have to log, in their order.
+	exits []Exit
 	// dirtyRunSets names the history records of watched runs that may be deleted, because newer runs may have replaced
 	// them.
 	dirtyRunSets tree.Set
@@ -91,11 +94,31 @@ func (d *Draft) enqueuePeer(m DirtyPeer) {
 	d.dirtyPeers = append(d.dirtyPeers, m)
 }
 
-// EnqueueAlarms queues a peer, so that the rules update its alarms. The peer's record may have been deleted.
-func (d *Draft) EnqueueAlarms(name string) { d.dirtyAlarms.Insert(name) }
+// Exit is the end of a process, with its peer's record before and after it.
+type Exit struct {
+	Old, Next *Peer
+	End       *ProcessEnd
+}
 
-// DirtyAlarms pops and yields the names of the peers whose alarms must be updated.
-func (d *Draft) DirtyAlarms() iter.Seq[string] { return popAll(&d.dirtyAlarms) }
+// EnqueueExit queues the end of a process for the log of its group's rollout, if the group has had one.
+func (d *Draft) EnqueueExit(e Exit) {
+	if d.NewestRollout(e.Old.Group) != nil {
+		d.exits = append(d.exits, e)
+	}
+}
+
+// Exits pops and yields the queued ends of processes.
+func (d *Draft) Exits() iter.Seq[Exit] {
+	return func(yield func(Exit) bool) {
+		for len(d.exits) > 0 {
+			next := d.exits[0]
+			d.exits = d.exits[1:]
+			if !yield(next) {
+				return
+			}
+		}
+	}
+}
 
 // DirtyClaims pops and yields the names of the claims that the rules must evaluate again.
 func (d *Draft) DirtyClaims() iter.Seq[string] { return popAll(&d.dirtyClaims) }
@@ -160,7 +183,8 @@ func (d *Draft) EnqueueAll() {
 		d.EnqueuePeer(Name(c.Group, ""), []string{c.Subscription})
 	}
 	for _, c := range d.Crashes.All() {
-		d.EnqueuePeer(Name(c.Group, c.AlarmID), []string{c.Subscription})
+		d.EnqueuePeer(Name(c.Group, ""), []string{c.Subscription})
+		d.EnqueueOutage(c.Name())
 	}
 	for name, c := range d.Claims.All() {
 		if c.Active() {
@@ -168,6 +192,10 @@ func (d *Draft) EnqueueAll() {
 		}
 	}
 	d.enqueueAlarmedPeers()
+	for name := range d.Outages.All() {
+		d.EnqueueOutage(name)
+	}
+	d.enqueueOrphanedWork("")
 	d.enqueueWatchedGroups()
 	d.enqueueJobsIn()
 	for group := range d.Workloads.All() {
@@ -186,7 +214,7 @@ func (d *Draft) EnqueueAll() {
 			d.dirtyOrphans.Insert(name)
 		}
 		// Older releases store no alarm record for such a peer, so the rules may have to create one.
-		if p.HasOrphans() || p.LastOfGroup || p.Overdue || p.Stuck != nil {
+		if p.Overdue || p.Stuck != nil {
 			d.EnqueuePeer(name, nil)
 		}
 	}

@@ -6,6 +6,10 @@ package state
 // Call addWarning for a feature, unless the baseline would lose data, leak it, or run work twice. Only then call
 // addBlocker, because the baseline's replicas exit on such a store, even in the middle of a rollback.
 func (s *State) registerFeatures() {
+	addWarning(&s.Outages.Table, "open-outages",
+		"It keeps its own records of alarms, so an alarm that is open at the rollback may page again, or stay open at "+
+			"your pager. Resolve such an alert by hand.",
+		(*Outage).Raised)
 	addWarning(&s.Webhooks.Table, "webhook-group-patterns",
 		"It sends a team's webhook only the events of the groups that the webhook names. Let the team add its "+
 			"groups by name, beside the pattern.",

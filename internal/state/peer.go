@@ -109,9 +109,6 @@ type Peer struct {
 
 	// RecoveryTimes has the last three times at which the peer went from stale to healthy, the newest last.
 	RecoveryTimes []time.Time `json:"swings,omitempty"`
-	// Outages has how long the peer's work had no worker before each of those recoveries. While the peer flaps, the
-	// first includes the earlier ones.
-	Outages []time.Duration `json:"outages_ns,omitempty"`
 	// Flapping is true from the third recovery within ten minutes until ten minutes pass without one.
 	Flapping bool `json:"flapping,omitempty"`
 	// DelayCount is how often orphan.detected was postponed for this peer since it began to flap.
@@ -119,9 +116,13 @@ type Peer struct {
 	// Stuck is set once the peer has had work in flight for the group's StuckAfter without progress.
 	Stuck *Stuck `json:"stuck,omitempty"`
 
-	// LastOfGroup is true if dismiss_after has dismissed the orphans of this crashed peer, and its group has had no
-	// healthy peer since. The alarm about those orphans then stays, and so does this record.
-	LastOfGroup bool `json:"last_of_group,omitempty"`
+	// RejoinedAt is when a peer without an incarnation last came back after a shutdown.
+	// Nothing else shows its restart.
+	RejoinedAt time.Time `json:"rejoined_at,omitzero"`
+	// Retiring has the names that were removed from the workload while this process ran them.
+	Retiring []string `json:"retiring,omitempty"`
+	// FormerLastOfGroup is from store format 8, and is set only during a load.
+	FormerLastOfGroup bool `json:"last_of_group,omitempty"`
 
 	// EpisodeCount is the Number of the peer's newest Episode, or 0 if it has had none.
 	EpisodeCount uint64 `json:"episodes,omitempty"`
@@ -218,14 +219,6 @@ func (p *Peer) KnownLastSeen() time.Time {
 		return time.Time{}
 	}
 	return p.LastSeen
-}
-
-// Downtime returns the sum of Outages.
-func (p *Peer) Downtime() (sum time.Duration) {
-	for _, outage := range p.Outages {
-		sum += outage
-	}
-	return sum
 }
 
 // Gone reports whether the peer is draining, terminated or stale. Its subscriptions then need another owner.
@@ -356,7 +349,7 @@ func (p *Peer) HasDirectLifeline() bool {
 // inferred from an earlier shutdown.
 func (p *Peer) ProcessStart() time.Time {
 	if p.Incarnation == "" && p.UndoneDrain != nil {
-		return model.Later(p.UndoneDrain.ReceivedAt, p.UndoneDrain.FinishedAt)
+		return model.Later(p.RejoinedAt, model.Later(p.UndoneDrain.ReceivedAt, p.UndoneDrain.FinishedAt))
 	}
 	return model.Later(p.FirstSeen, p.StartedAt)
 }

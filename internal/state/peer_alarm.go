@@ -1,17 +1,15 @@
 package state
 
 import (
-	"cmp"
 	"iter"
-	"slices"
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/state/table"
 )
 
-// PeerAlarm is an alarm about one peer, which is stuck or overdue, or has left orphans. The record also exists while
-// the alarm is only scheduled.
+// PeerAlarm is an alarm about one peer, which is stuck or overdue. The record also exists while the alarm is only
+// scheduled.
 type PeerAlarm struct {
 	Group      string `json:"group"`
 	InstanceID string `json:"instance_id"`
@@ -21,9 +19,8 @@ type PeerAlarm struct {
 	Since time.Time `json:"since,omitzero"`
 	// Subscriptions are sorted. A stuck or overdue peer may have none.
 	Subscriptions []string `json:"subscriptions,omitempty"`
-	// Unnamed is true if the alarm includes a problem that belongs to no subscription: a version's crash loop, or the
-	// crash of a group's last worker while it was idle.
-	Unnamed bool `json:"unnamed,omitempty"`
+	// FormerUnnamed is from store format 8, which also kept subscription.orphaned here.
+	FormerUnnamed bool `json:"unnamed,omitempty"`
 	// Due is when the alarm must be evaluated again even if nothing else changes, or zero.
 	Due time.Time `json:"due,omitzero"`
 }
@@ -33,18 +30,6 @@ func (a *PeerAlarm) Name() string { return Name(a.Group, a.InstanceID, string(a.
 
 // Raised reports whether the alarm has been raised. The receiver may be nil.
 func (a *PeerAlarm) Raised() bool { return a != nil && !a.Since.IsZero() }
-
-// Covers reports whether the alarm is raised and includes the subscription. An empty name tests the Unnamed flag.
-func (a *PeerAlarm) Covers(sub string) bool {
-	if !a.Raised() {
-		return false
-	}
-	if sub == "" {
-		return a.Unnamed
-	}
-	_, found := slices.BinarySearch(a.Subscriptions, sub)
-	return found
-}
 
 // PeerAlarms is the table of alarms about peers, keyed by group, instance id and kind.
 type PeerAlarms struct {
@@ -67,24 +52,9 @@ func newPeerAlarms() PeerAlarms {
 		}
 	})
 	t.counts = addTally(&t.Table, func(a *PeerAlarm, keys *table.Keys) {
-		switch {
-		case !a.Raised():
-		case a.Kind == model.EventSubscriptionOrphaned:
-			if len(a.Subscriptions) > 0 {
-				keys.Count(len(a.Subscriptions), a.Group, string(a.Kind))
-			}
-			if a.Unnamed {
-				keys.Count(1, a.Group, string(a.Kind), AnyWork)
-			}
-			for _, sub := range a.Subscriptions {
-				keys.Count(1, a.Group, string(a.Kind), sub)
-			}
-		default:
+		if a.Raised() {
 			keys.Count(1, a.Group, string(a.Kind))
 		}
-	})
-	afterWrite(&t.Table, func(s *State, _ string, old, a *PeerAlarm) {
-		s.indexRows(cmp.Or(a, old).Group, difference(old.orphans(), a.orphans())...)
 	})
 	return t
 }
@@ -94,23 +64,9 @@ func (t *PeerAlarms) Of(group, id string, kind model.EventType) *PeerAlarm {
 	return t.Get(Name(group, id, string(kind)))
 }
 
-// CountIn counts a group's alarms of one kind: subscriptions for subscription.orphaned, and peers for the other kinds.
-// A version's crash loop is counted only if there are no orphans, because they may be the same problem.
+// CountIn counts a group's peers with an alarm of one kind.
 func (t *PeerAlarms) CountIn(group string, kind model.EventType) int {
-	return cmp.Or(t.Counter(t.counts, group, string(kind)), t.Counter(t.counts, group, string(kind), AnyWork))
-}
-
-// orphans returns the subscriptions of a raised subscription.orphaned.
-func (a *PeerAlarm) orphans() []string {
-	if !a.Raised() || a.Kind != model.EventSubscriptionOrphaned {
-		return nil
-	}
-	return a.Subscriptions
-}
-
-// IsOrphaned reports whether a subscription has the alarm subscription.orphaned.
-func (t *PeerAlarms) IsOrphaned(group, sub string) bool {
-	return t.Len() > 0 && t.Counter(t.counts, group, string(model.EventSubscriptionOrphaned), sub) > 0
+	return t.Counter(t.counts, group, string(kind))
 }
 
 // RaisedIn lists a group's raised alarms of one kind, the oldest first.

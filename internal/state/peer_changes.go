@@ -39,6 +39,7 @@ func (d *Draft) replacePeer(name string, p *Peer) {
 	d.enqueuePlacements(name, old, p, slices.Concat(changed, orphaned, dropped), reportOnly)
 	group := cmp.Or(p, old).Group
 	d.enqueueStaffing(group)
+	d.enqueueOutagesOfPeer(old, p, changed, orphaned)
 	if d.Jobs.CountIn(group) > 0 {
 		d.enqueueKnownJobs(group, slices.Concat(changed, orphaned, dropped)...)
 	}

@@ -26,6 +26,8 @@ type Crash struct {
 	Version string `json:"version,omitempty"`
 	// OfReplacement is true if the process stood in for a lost worker.
 	OfReplacement bool `json:"of_replacement,omitempty"`
+	// SharedID is true if the process had taken its instance id from another that was still running.
+	SharedID bool `json:"shared_id,omitempty"`
 	// BeganAt is the process's first heartbeat. EndedAt is its last one, or its notification.
 	BeganAt time.Time `json:"began_at"`
 	EndedAt time.Time `json:"ended_at"`
@@ -94,9 +96,9 @@ type CrashStreak struct {
 	// Outlasted is true once a worker of Last's version has lasted for SteadyAfter. Unless the streak is a crash loop,
 	// it then holds no rollout back.
 	Outlasted bool `json:"outlasted,omitempty"`
-	// AlarmID is the instance id in the streak's alarm, or "" until the streak is a crash loop. It does not change,
-	// because receivers pair the beginning and the end of an alarm by it.
-	AlarmID string `json:"alarm_id,omitempty"`
+	// Loop is true once the streak is a crash loop. FormerAlarmID said that in store format 8.
+	Loop          bool   `json:"loop,omitempty"`
+	FormerAlarmID string `json:"alarm_id,omitempty"`
 	// Covered is true while a worker of another version does the work.
 	Covered bool `json:"covered,omitempty"`
 	// LongestPause is the longest time between one crash and the start of the next process that crashed.
@@ -116,7 +118,7 @@ func (c *CrashStreak) Name() string { return Name(c.Group, c.Subscription) }
 func (c *CrashStreak) IsOpen() bool { return c != nil && c.Count > 0 }
 
 // IsLoop reports whether the streak has become a crash loop. The receiver may be nil.
-func (c *CrashStreak) IsLoop() bool { return c != nil && c.AlarmID != "" }
+func (c *CrashStreak) IsLoop() bool { return c != nil && c.Loop }
 
 // IsLoopOfVersion reports whether this is a crash loop even without the crashes of earlier versions.
 func (c *CrashStreak) IsLoopOfVersion() bool {
@@ -165,7 +167,7 @@ func (c *CrashStreak) versionKeys(keys *table.Keys) {
 type CrashStreaks struct {
 	Table[*CrashStreak]
 
-	byDue, byAlarm, byVersion, loops table.Index
+	byDue, byVersion, loops table.Index
 }
 
 func newCrashStreaks() CrashStreaks {
@@ -173,11 +175,6 @@ func newCrashStreaks() CrashStreaks {
 	t.byDue = addIndex(&t.Table, func(c *CrashStreak, keys *table.Keys) {
 		if !c.Due.IsZero() {
 			keys.Add(timeKey(c.Due))
-		}
-	})
-	t.byAlarm = addIndex(&t.Table, func(c *CrashStreak, keys *table.Keys) {
-		if c.IsLoop() {
-			keys.Add(c.Group, c.AlarmID)
 		}
 	})
 	t.byVersion = addIndex(&t.Table, (*CrashStreak).versionKeys)
@@ -223,16 +220,14 @@ func (t *CrashStreaks) WorstOnVersion(group, version string) *CrashStreak {
 	return streak
 }
 
-// LoopsWithAlarmID yields the crash loops whose alarm was raised under the given instance id.
-func (t *CrashStreaks) LoopsWithAlarmID(group, id string) iter.Seq[*CrashStreak] {
-	return recordsUnder(&t.Table, t.byAlarm, group, id)
-}
-
 // Due yields the streaks whose Due time has passed.
 func (t *CrashStreaks) Due(now time.Time) iter.Seq[*CrashStreak] { return due(&t.Table, t.byDue, now) }
 
 // PutCrashStreak writes a streak's record; nil removes it.
 func (d *Draft) PutCrashStreak(name string, c *CrashStreak) {
+	if d.Crashes.Get(name).IsLoop() || c.IsLoop() {
+		d.EnqueueOutage(name)
+	}
 	put(d, &d.Crashes.Table, name, c)
 	d.EnqueueWatchedGroup(GroupOf(name))
 }

@@ -30,9 +30,6 @@ type Job struct {
 	// Trouble is what has gone wrong most recently since SucceededAt, and DownSince is when anything first did.
 	Trouble   JobTrouble `json:"trouble,omitempty"`
 	DownSince time.Time  `json:"down_since,omitzero"`
-	// AlarmID is the instance id in the job's alarm, or "" until that is raised. It does not change, because receivers
-	// pair the beginning and the end of an alarm by it.
-	AlarmID string `json:"alarm_id,omitempty"`
 	// Due is when the job must be evaluated again even if nothing else changes, or zero.
 	Due time.Time `json:"due,omitzero"`
 }
@@ -97,8 +94,8 @@ func (j *Job) NextRunBy() time.Time { return cmp.Or(j.StartedAt, j.IdleSince()).
 type Jobs struct {
 	Table[*Job]
 
-	all, byDue, byAlarm, alarmed table.Index
-	idleRuns                     table.Tally
+	all, byDue table.Index
+	idleRuns   table.Tally
 }
 
 func newJobs() Jobs {
@@ -107,16 +104,6 @@ func newJobs() Jobs {
 	t.byDue = addIndex(&t.Table, func(j *Job, keys *table.Keys) {
 		if !j.Due.IsZero() {
 			keys.Add(timeKey(j.Due))
-		}
-	})
-	t.byAlarm = addIndex(&t.Table, func(j *Job, keys *table.Keys) {
-		if j.AlarmID != "" {
-			keys.Add(j.Group, j.AlarmID)
-		}
-	})
-	t.alarmed = addIndex(&t.Table, func(j *Job, keys *table.Keys) {
-		if j.AlarmID != "" {
-			keys.Add(j.Group, timeKey(j.DownSince))
 		}
 	})
 	t.idleRuns = addTally(&t.Table, func(j *Job, keys *table.Keys) {
@@ -152,16 +139,6 @@ func (t *Jobs) CountIn(group string) int {
 
 // idleIn counts a group's idle jobs. The subscriptions of one run count once.
 func (t *Jobs) idleIn(group string) int { return t.CountedKeys(t.idleRuns).InGroup(group).Count() }
-
-// Alarmed lists a group's jobs whose alarm is raised, the oldest first.
-func (t *Jobs) Alarmed(group string) List[*Job] {
-	return listOf(t.Span(t.alarmed, group), t.ReadSortKey)
-}
-
-// WithAlarmID yields the jobs whose alarm was raised under the given instance id.
-func (t *Jobs) WithAlarmID(group, id string) iter.Seq[*Job] {
-	return recordsUnder(&t.Table, t.byAlarm, group, id)
-}
 
 // Due yields the jobs whose Due time has passed.
 func (t *Jobs) Due(now time.Time) iter.Seq[*Job] { return due(&t.Table, t.byDue, now) }

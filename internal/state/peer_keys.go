@@ -100,17 +100,8 @@ func (p *Peer) removableKeys(keys *table.Keys) {
 		return
 	}
 	age := timeKey(p.Since)
-	if p.LastOfGroup {
-		age = SortableUint(math.MaxUint64)
-	}
 	keys.Add("", age)
 	keys.Add(p.Group, age)
-}
-
-func (p *Peer) lastOfGroupKeys(keys *table.Keys) {
-	if p.LastOfGroup {
-		keys.Add(p.Group)
-	}
 }
 
 func (p *Peer) transientEndKeys(keys *table.Keys) {

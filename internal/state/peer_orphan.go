@@ -67,6 +67,15 @@ func (o OrphanRef) Absence() *Absence {
 	return a
 }
 
+// OriginalCause returns the cause that an orphan had when it was created. The current cause changes to "dropped" if the
+// peer returns without the subscription.
+func (o OrphanRef) OriginalCause() model.Status {
+	if a := o.Absence(); a != nil {
+		return a.Status
+	}
+	return o.Episode.CauseOf(o.Orphan)
+}
+
 // StoppedAt returns when an orphan's former owner last worked on it. For a drain, that is later than the orphan's
 // opening.
 func (o OrphanRef) StoppedAt() time.Time {

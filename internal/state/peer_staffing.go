@@ -72,7 +72,7 @@ func (d *Draft) PutStaffing(group string, r *Staffing) {
 	regainedWork := !d.Staffings.Of(group).EmptySince.IsZero() && (r == nil || r.EmptySince.IsZero())
 	put(d, &d.Staffings.Table, group, r)
 	if regainedWork { // dismiss_after applies again
-		d.enqueueAlarmedPeers(group)
+		d.enqueueOrphanedWork(group)
 	}
 }
 

@@ -21,8 +21,6 @@ type Peers struct {
 	byAvailable table.Index
 	// byVersion sorts the watched workers by version, then by whether they have work, and then by start time.
 	byVersion table.Index
-	// byLastOfGroup indexes the peers whose LastOfGroup flag is set.
-	byLastOfGroup table.Index
 	// These indexes serve the lists that operators read.
 	byClass, byUrgency, byEpisode table.Index
 
@@ -46,7 +44,6 @@ func newPeers() Peers {
 	t.byLostSetback = addIndex(&t.Table, (*Peer).lostSetbackKeys)
 	t.byAvailable = addIndex(&t.Table, (*Peer).availableKeys)
 	t.byVersion = addIndex(&t.Table, (*Peer).watchedVersionKeys)
-	t.byLastOfGroup = addIndex(&t.Table, (*Peer).lastOfGroupKeys)
 	t.byClass = addIndex(&t.Table, (*Peer).classKeys)
 	t.byUrgency = addIndex(&t.Table, (*Peer).urgencyKeys)
 	t.byEpisode = addIndex(&t.Table, (*Peer).episodeKeys)
@@ -139,14 +136,16 @@ func (t *Peers) DrainExpired(now time.Time) iter.Seq[*Peer] {
 }
 
 // OldestRemovable returns the peer that left longest ago and may be deleted, or nil. Such a peer has stopped, and has
-// no unresolved orphan. Peers with LastOfGroup come last. An empty group selects all groups.
-func (t *Peers) OldestRemovable(group string) *Peer {
-	return firstRecord(&t.Table, t.byRemovable, group)
-}
-
-// LastOfGroup lists a group's peers whose LastOfGroup flag is set: crashed workers that no healthy worker has followed.
-func (t *Peers) LastOfGroup(group string) List[*Peer] {
-	return listOf(t.Span(t.byLastOfGroup, group), t.ReadName)
+// no unresolved orphan. It skips a group's last worker, because forgetting that ends an alarm. An empty group selects
+// all groups.
+func (s *State) OldestRemovable(group string) *Peer {
+	for key := range s.Peers.KeysUnder(s.Peers.byRemovable, group) {
+		_, p := s.Peers.ReadSortKey(key)
+		if o := s.Outages.Of(p.Group, AnyWork); o == nil || o.Worker != p.ID || o.StoppedAt.IsZero() {
+			return p
+		}
+	}
+	return nil
 }
 
 // TransientFinishedBy yields the transient peers that had finished at the given time, the earliest first.
@@ -161,6 +160,11 @@ func (t *Peers) DelayExpired(now time.Time) iter.Seq[*Peer] { return due(&t.Tabl
 func (t *Peers) Dropped(group, subscription string) bool {
 	_, found := t.Span(t.byDrop, group, subscription).First("")
 	return found
+}
+
+// WithDropOf yields the peers that have dropped a subscription that is no orphan yet.
+func (t *Peers) WithDropOf(group, subscription string) iter.Seq[*Peer] {
+	return recordsUnder(&t.Table, t.byDrop, group, subscription)
 }
 
 // WithDueDrop yields the peers with a dropped subscription that must become an orphan now.

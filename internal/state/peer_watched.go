@@ -1,6 +1,10 @@
 package state
 
-import "github.com/coordsvc/coordsvc/internal/state/table"
+import (
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/state/table"
+)
 
 // These constants describe a watched worker's relation to a subscription. A subscription's condition is derived from
 // how many workers have each relation.
@@ -61,4 +65,28 @@ func (t *Peers) IsWatchedSubscription(group, sub string) bool {
 // countWatchedPeers counts a group's watched workers, including those that have ended.
 func (t *Peers) countWatchedPeers(group string) int {
 	return t.Counter(t.conditionCounts, group, choosing)
+}
+
+// MaxVersions limits the versions that are tracked for a group, in case the version label differs for each worker.
+const MaxVersions = 50
+
+// VersionsIn returns the versions of a group's watched workers.
+func (t *Peers) VersionsIn(group string) (versions []string) {
+	for version := range t.WatchedVersions(group) {
+		versions = append(versions, version)
+		if len(versions) == MaxVersions {
+			break
+		}
+	}
+	return versions
+}
+
+// OtherAtWork returns a worker of another version than the given one that has begun to work since a time, or nil.
+func (t *Peers) OtherAtWork(group, version string, since time.Time) *Peer {
+	for _, other := range t.VersionsIn(group) {
+		if workers := t.OldestWatched(group, other, true, since, 1); other != version && workers != nil {
+			return workers[0]
+		}
+	}
+	return nil
 }

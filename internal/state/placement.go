@@ -30,7 +30,7 @@ type Placement struct {
 	Waits
 	failures.History
 	Membership
-	Alarm
+	Downtime
 
 	// Due is when the rules must evaluate this record again, because one of its deadlines passes. It is zero if there
 	// is no deadline.
@@ -143,21 +143,24 @@ type Membership struct {
 	Retired bool `json:"retired,omitempty"`
 }
 
-// Alarm records since when a subscription has not been running, and whether subscription.unserved was emitted for it.
-type Alarm struct {
+// Downtime records since when a subscription has not been running. Its Outage decides whether that is an alarm.
+type Downtime struct {
 	// DownSince is when the subscription stopped being served. It is zero while the subscription is served or paused.
 	// A subscription that is Failing is served only once its run has made progress. When an announced stop ends, the
 	// time that it took within its deadline is left out.
 	DownSince time.Time `json:"down_since,omitzero"`
 	// StartEndedAt is when the subscription last left PhaseStarting since DownSince, or zero.
 	StartEndedAt time.Time `json:"start_ended_at,omitzero"`
-	// Unserved is true if subscription.unserved has been emitted, and no subscription.served has followed yet. While it
-	// is true, DownSince is not zero.
-	Unserved bool `json:"unserved,omitempty"`
-	// SilencedOwner is the former owner, if a silence for that worker has delayed subscription.unserved.
-	SilencedOwner string `json:"silenced_owner,omitempty"`
+	// AwaitsDeploy is true until a name has first run, if it was declared while the group had healthy workers.
+	AwaitsDeploy bool `json:"awaits_deploy,omitempty"`
 	// ProgressToken is the fencing token of the newest run that has made progress during a failure streak.
 	ProgressToken uint64 `json:"progress_token,omitempty"`
+	// These fields of store format 8 are set only during a load.
+	FormerUnserved      bool   `json:"unserved,omitempty"`
+	FormerSilencedOwner string `json:"silenced_owner,omitempty"`
+
+	// alarmed is part of an index, and is not stored: see indexAlarmOfPlacement.
+	alarmed bool
 }
 
 // Preparation is the instruction to a subscription's next owner to preload it. The worker may not serve it or write to
@@ -252,8 +255,8 @@ func (x *Placement) HangsOn(p *Peer) bool {
 // Condition says whether a subscription runs.
 type Condition string
 
-// A subscription that does not run is Missing at first. It becomes Unserved when the event subscription.unserved is
-// emitted. The constants are in order of urgency.
+// A subscription that does not run is Missing at first. It becomes Unserved when its outage raises the
+// alarm. The constants are in order of urgency.
 const (
 	Unserved Condition = "unserved"
 	Missing  Condition = "missing"
@@ -261,10 +264,20 @@ const (
 	Served   Condition = "served"
 )
 
+// WithAlarm returns a copy whose outage has an alarm or none.
+func (x *Placement) WithAlarm(raised bool) Placement {
+	described := *x
+	described.alarmed = raised
+	return described
+}
+
+// IsUnserved reports whether the subscription is down, and has an alarm.
+func (x *Placement) IsUnserved() bool { return x.alarmed && !x.DownSince.IsZero() }
+
 // Condition derives the subscription's Condition from its record.
 func (x *Placement) Condition() Condition {
 	switch {
-	case x.Unserved:
+	case x.IsUnserved():
 		return Unserved
 	case x.Pause != nil:
 		return Paused

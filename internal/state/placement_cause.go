@@ -66,29 +66,17 @@ func isWordAt(text string, i int, word string) bool {
 	return strings.HasPrefix(text[i:], word) && !inWord(i-1) && !inWord(i+len(word))
 }
 
-// The index byAlarm sorts unserved subscriptions in two ways, which these key prefixes separate.
-const (
-	byAge   = "age"
-	byCause = "cause"
-)
-
 func (x *Placement) alarmKeys(keys *table.Keys) {
-	if x.Unserved {
-		keys.Add(x.Group, byAge, timeKey(x.DownSince))
-		keys.Add(x.Group, byCause, x.CauseKind(), timeKey(x.DownSince))
+	if x.IsUnserved() {
+		keys.Add(x.Group, x.CauseKind(), timeKey(x.DownSince))
 	}
-}
-
-// LongestUnserved returns the unserved subscription of a group that went down first, or nil.
-func (t *Placements) LongestUnserved(group string) *Placement {
-	return firstRecord(&t.Table, t.byAlarm, group, byAge)
 }
 
 // CommonestUnserved returns one of a group's unserved subscriptions with the commonest CauseKind, and how many have
 // it. It compares at most 200 kinds.
 func (t *Placements) CommonestUnserved(group string) (x *Placement, count int) {
 	left := 200
-	for _, alike := range t.Span(t.byAlarm, group, byCause).Branches() {
+	for _, alike := range t.Span(t.byAlarm, group).Branches() {
 		if n := alike.Count(); n > count {
 			first, _ := alike.First("")
 			_, x = t.ReadSortKey(first)

@@ -117,7 +117,10 @@ func newPlacements() Placements {
 		}
 	})
 	t.addStreakIndexes()
-	afterWrite(&t.Table, (*State).indexPlacement)
+	afterWrite(&t.Table, func(s *State, name string, old, x *Placement) {
+		s.indexPlacement(name, old, x)
+		s.indexAlarmOfPlacement(name)
+	})
 	return t
 }
 

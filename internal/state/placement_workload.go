@@ -1,6 +1,7 @@
 package state
 
 import (
+	"iter"
 	"reflect"
 	"time"
 
@@ -73,7 +74,13 @@ func (t *Workloads) Declares(group, sub string) bool {
 // workload.
 func (d *Draft) PutWorkload(group string, w *Workload) {
 	before := d.OverridesOf(group)
+	declared := d.Workloads.Of(group).Subscriptions
 	put(d, &d.Workloads.Table, group, w)
+	for _, sub := range ranges.Expand(declared) {
+		if !d.Workloads.Declares(group, sub) {
+			d.EnqueueRemovedName(Name(group, sub))
+		}
+	}
 	after := d.OverridesOf(group)
 	if !reflect.DeepEqual(before.Shared, after.Shared) {
 		d.enqueueSharedWork(group)
@@ -89,9 +96,19 @@ func (d *Draft) PutWorkload(group string, w *Workload) {
 	}
 	d.redeclared = append(d.redeclared, group)
 	d.enqueueAlarmedPeers(group)
+	d.enqueueOutagesIn(group)
 	d.enqueueJobsIn(group)
 	d.enqueueStaffing(group)
 }
+
+// EnqueueRemovedName queues a subscription that its workload has stopped declaring.
+func (d *Draft) EnqueueRemovedName(name string) { d.removedNames.Insert(name) }
+
+// IsRemovedName reports whether a subscription is in that queue.
+func (d *Draft) IsRemovedName(name string) bool { return d.removedNames.Contains(name) }
+
+// RemovedNames pops and yields the subscriptions of that queue.
+func (d *Draft) RemovedNames() iter.Seq[string] { return popAll(&d.removedNames) }
 
 // ChangedOverrides returns the groups whose workloads have changed a setting of model.Overrides in this entry.
 func (d *Draft) ChangedOverrides() []string { return d.changedOverrides }

@@ -8,6 +8,10 @@ func RetiredFields(family string) []string {
 		return []string{"grouped"}
 	case extensionPrefix + "placement":
 		return []string{"first_failing", "bad_runs.convicts", "bad_runs.redeemed", "bad_runs.position"}
+	case "peer":
+		return []string{"outages_ns"}
+	case extensionPrefix + "job":
+		return []string{"alarm_id"}
 	case extensionPrefix + "fleet":
 		return []string{"restless_since"}
 	case extensionPrefix + "peer-alarm":

@@ -139,7 +139,7 @@ func (s *State) undeclaredRow(group, sub string) Row {
 		return RowIdle
 	case !s.Peers.hasWatchedRelation(group, sub, watchedLeft) && s.Jobs.Of(group, sub) == nil:
 		return NoRow
-	case s.PeerAlarms.IsOrphaned(group, sub):
+	case s.Outages.Of(group, sub).Raised():
 		return RowUnserved
 	}
 	return RowWithoutWorker

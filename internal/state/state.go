@@ -21,6 +21,7 @@ type State struct {
 	Past        PastEpisodes
 	StaleGroups StaleGroups
 	PeerAlarms  PeerAlarms
+	Outages     Outages
 	Crashes     CrashStreaks
 	Jobs        Jobs
 	Staffings   Staffings
@@ -60,6 +61,8 @@ type State struct {
 	keysInUse map[string]bool
 	// featuresChanged is true if the stored record of the features may be outdated.
 	featuresChanged bool
+	// unsaved has the writes that complete a migration.
+	unsaved []func(*Draft)
 }
 
 // PlacementTables say which subscriptions should run, and on which workers.
@@ -107,7 +110,8 @@ func New() State {
 		Secrets: newSecrets(), codec: table.NewCodec(),
 		Terms: newTermLog(), Audit: newAudit(), Logouts: newLogoutLog(), PeerAlarms: newPeerAlarms(),
 		StoreAlarms: newStoreAlarms(), Refusals: newRefusals(), BusOutages: newBusOutages(),
-		BusAlarms: newBusAlarms(), Suspensions: newSuspensions(), Jobs: newJobs(), Staffings: newStaffings(),
+		BusAlarms: newBusAlarms(), Suspensions: newSuspensions(), Jobs: newJobs(),
+		Outages: newOutages(), Staffings: newStaffings(),
 		Credentials: newCredentials(), keysInUse: map[string]bool{}, Features: newFeatureLog(), featuresChanged: true,
 		JournalCuts: newJournalCuts(), Crashes: newCrashStreaks(), WatchedTables: newWatchedTables(),
 		RolloutLogs: newTable[RolloutLog](extensionPrefix+"rollout-log", timesStay),
@@ -146,6 +150,7 @@ func (s *State) tables() []*anyTable {
 		&s.Features.anyTable, &s.PeerAlarms.anyTable, &s.Checkpoints.anyTable, &s.JournalCuts.anyTable,
 		&s.FormerValues.anyTable, &s.EarlierFormerValues.anyTable, &s.CheckpointAlarms.anyTable,
 		&s.WatchedRuns.anyTable, &s.WatchedRollouts.anyTable, &s.WatchedVersions.anyTable, &s.RolloutLogs.anyTable,
+		&s.Outages.anyTable,
 	}
 }
 
@@ -161,6 +166,7 @@ func (s *State) Load(records map[string][]byte) (err error) {
 		add(s)
 	}
 	s.migrateCrashCounts()
+	s.migrateAlarms()
 	return err
 }
 

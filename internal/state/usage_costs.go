@@ -34,6 +34,8 @@ func (b costs) plusRecord(record any) costs {
 		return b.plus(r.Group, memory, plainBytes)
 	case *CrashStreak:
 		return b.plus(r.Group, memory, plainBytes)
+	case *Outage:
+		return b.plus(r.Group, memory, plainBytes)
 	case *Job:
 		return b.plus(r.Group, memory, plainBytes)
 	case *RefusedMessage:

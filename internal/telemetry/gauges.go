@@ -73,18 +73,22 @@ func stateGauges() []stateGauge {
 	}
 	return []stateGauge{
 		{"coordsvc_group_health", "1 for a group's current health, and 0 for the other values.", showHealth},
+		{
+			"coordsvc_group_alarms", "Subscriptions or workers with an open alarm, by group and by the alarm's event.",
+			showAlarms,
+		},
 		{"coordsvc_group_usage", "Usage of each shared resource, for the ten groups that use the most. Memory is an estimate in bytes.", showShares},
 		{
 			"coordsvc_rollouts_failing", "Rollouts whose version is failing, by group.",
-			byGroup(withAlarm(model.EventRolloutFailing)),
+			byGroup(alarmed(model.EventRolloutFailing)),
 		},
 		{
 			"coordsvc_checkpoints_rewound", "Checkpoints that a restore has rewound, and that you have not yet undone or accepted.",
-			byGroup(withAlarm(model.EventSubscriptionRewound)),
+			byGroup(alarmed(model.EventSubscriptionRewound)),
 		},
 		{
 			"coordsvc_checkpoints_unsaved", "Checkpoints that cannot be saved because of a limit, by group.",
-			byGroup(withAlarm(model.EventSubscriptionUnsaved)),
+			byGroup(alarmed(model.EventSubscriptionUnsaved)),
 		},
 		{"coordsvc_peers", "Peers, by group and status.", func(s *State, show observeFunc) {
 			for _, g := range s.Groups {
@@ -129,7 +133,7 @@ func stateGauges() []stateGauge {
 		},
 		{
 			"coordsvc_subscriptions_unserved", "Declared subscriptions whose alarm is raised, by group.",
-			byGroup(func(g *query.GroupSummary) int { return g.Subscriptions.Unserved }),
+			byGroup(alarmed(model.EventSubscriptionUnserved)),
 		},
 		{
 			"coordsvc_subscriptions_paused", "Declared subscriptions that an operator has paused, by group.",
@@ -234,18 +238,6 @@ func showHealth(s *State, show observeFunc) {
 			show(int64(boolToInt(level == g.Health.Level)),
 				attribute.String("group", g.Group), attribute.String("health", level.String()))
 		}
-	}
-}
-
-// withAlarm returns a function that counts the subscriptions, workers or rollouts of a group that have the given alarm.
-func withAlarm(raisedBy model.EventType) func(*query.GroupSummary) int {
-	return func(g *query.GroupSummary) int {
-		for _, t := range g.Health.Problems {
-			if t.Event == raisedBy {
-				return t.Count
-			}
-		}
-		return 0
 	}
 }
 

@@ -29,7 +29,6 @@ func (f *groupFolder) fold(groups []query.GroupSummary) []query.GroupSummary {
 		}
 		overflow = true
 		rest.Health.Level = max(rest.Health.Level, g.Health.Level)
-		rest.Health.Problems = append(rest.Health.Problems, g.Health.Problems...)
 		rest.Health.Tally = rest.Health.Tally.Plus(g.Health.Tally)
 		rest.Health.Problems = append(rest.Health.Problems, g.Health.Problems...)
 		rest.AddPeers(&g)
@@ -43,7 +42,6 @@ func (f *groupFolder) fold(groups []query.GroupSummary) []query.GroupSummary {
 		rest.BadRuns.Failed += g.BadRuns.Failed
 		rest.BadRuns.Crashed += g.BadRuns.Crashed
 		rest.Subscriptions.Declared += g.Subscriptions.Declared
-		rest.Subscriptions.Unserved += g.Subscriptions.Unserved
 		rest.Subscriptions.Paused += g.Subscriptions.Paused
 	}
 	if overflow {

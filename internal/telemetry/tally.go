@@ -34,3 +34,17 @@ func alarmed(kind model.EventType) func(*query.GroupSummary) int {
 		return n
 	}
 }
+
+// showAlarms records each kind of alarm that a group can have, also while it is not open.
+func showAlarms(s *State, show observeFunc) {
+	for _, kind := range model.EventTypes() {
+		if alarm := kind.Spec().Alarm; alarm == nil || alarm.Noun == "" {
+			continue
+		}
+		count := alarmed(kind)
+		for i := range s.Groups {
+			g := &s.Groups[i]
+			show(int64(count(g)), attribute.String("group", g.Group), attribute.String("alarm", string(kind)))
+		}
+	}
+}

@@ -7,6 +7,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/query"
 	"github.com/coordsvc/coordsvc/internal/rules/health"
+	"github.com/coordsvc/coordsvc/internal/state"
 )
 
 // settle counts what the peers and orphans of the stage come to.
@@ -73,7 +74,10 @@ func (s *stage) settle() *stage {
 			s.degrade(o.Group, health.Problem{
 				Event: model.EventSubscriptionOrphaned, Count: 2, Since: o.OpenedAt,
 				What:  "2 subscriptions are without a worker",
-				Cause: o.Status.Cause,
+				Cause: o.Status.Cause, Parts: []health.Problem{{
+					Event: model.EventSubscriptionOrphaned, Outage: state.NoWorker, Count: 2, Since: o.OpenedAt,
+					Cause: o.Status.Cause,
+				}},
 			})
 		}
 	}

@@ -297,19 +297,19 @@ func TestJobs_ShowTheLastRunAndTheNext(t *testing.T) {
 		}
 		time.Sleep(2 * time.Minute)
 		f.shows("/groups/default", "backup Idle for 2 min 2 min ago 2 min ago 01:00:00",
-			"export Failing for 2 min 2 min ago never", "1 job Failing", "1 worker Missing")
+			"export Failing for 2 min 2 min ago never", "1 job In trouble", "1 worker Understaffed")
 	})
 }
 
-func TestOrphanProblemRows_ALostGroupOffersToForgetItsWorkers(t *testing.T) {
+func TestOutageRow_ALostGroupOffersToForgetItsWorker(t *testing.T) {
 	withFleet(t, func(t *testing.T, f *fleet) {
 		w := model.DefaultWorkload(model.DefaultGroup)
 		w.DismissAfter = w.AlertAfter
 		w.MinWorkers = new(0)
 		f.must(f.Declare(t.Context(), w, coordinator.DeclareOptions{}))
-		f.crash("last")
+		f.must(f.Heartbeat(t.Context(), model.Heartbeat{Group: model.DefaultGroup, InstanceID: "last"}))
 		time.Sleep(time.Minute)
 		assert.NotContains(t, f.reads("/groups/default"), "Dismiss")
-		f.shows(f.link("/groups/default", "Forget Last workers"), "Forget 1 worker ?", "Stale last")
+		f.shows(f.link("/groups/default", "Forget The group"), "Forget last ?")
 	})
 }

@@ -100,7 +100,7 @@ func TestFleet_ACrashAmong340WorkersIsNotHiddenByARollout(t *testing.T) {
 			f.leave(fmt.Sprint("orders", i), 5*time.Minute+time.Duration(i)*time.Second)
 		}
 		for _, path := range everyList() {
-			f.shows(path, "billing is degraded. 15 subscriptions are without a worker: billing5 (version 1) "+
+			f.shows(path, "billing is degraded. 15 subscriptions are without a worker: billing0 (version 1) "+
 				"went stale 80 s ago, like 5 more workers, and no worker has taken over (for 1 min")
 			assert.Contains(t, get(t, f.site, path).Body.String(), `href="/icon.svg?n=15"`, path)
 		}

@@ -124,7 +124,7 @@ func (p *screen) attentionTable(b *query.Board) node {
 	if len(b.Failing) > 0 {
 		rows = append(rows, p.versionRow(b))
 	}
-	rows = append(rows, p.orphanProblemRows(b.Group, &b.Health)...)
+	rows = append(rows, p.outageRows(b.Group, &b.Health)...)
 	for i := range b.Causes {
 		rows = append(rows, p.problemRow(&b.Causes[i], shortage(b.Capacity, &b.Causes[i])))
 	}
@@ -134,18 +134,14 @@ func (p *screen) attentionTable(b *query.Board) node {
 		case t.Event == model.EventSubscriptionConflict:
 			notes = append(notes, withCommands(t.Advice))
 		case t.Event == model.EventSubscriptionUnserved && b.Watched:
-			notes = append(notes, all(sentence(t.Cause+"."), withCommands(t.Advice)))
+			if first := &t.Parts[0]; first.Outage == state.NoWorker { // the other causes have their own rows
+				notes = append(notes, all(sentence(first.Cause+"."), withCommands(first.Advice)))
+			}
 		case t.Event == model.EventSubscriptionUnserved:
 			notes = append(notes, name(capitalise(t.Refusal)))
 		}
-		if flag := workerFlag(&t); flag != "" {
-			workers := p.linkTo(p.alarmDetailsURL(b.Group, &t), countNoun(t.Count, "worker", "workers"))
-			rows = append(rows, row("t-"+flag, workers,
-				all(views.Badge(status(toneAlarm, capitalise(flag))), subline(textf("for {}", p.age(t.Since)))),
-				all(sentence(t.Cause), subline(withCommands(t.Advice))), views.Help(p.BasePath, flag)))
-		}
 	}
-	return attentionPanel(append(rows, p.groupProblemRows(b.Group, &b.Health)...), nodes(notes...)...)
+	return attentionPanel(append(rows, p.alarmRows(b.Group, &b.Health)...), nodes(notes...)...)
 }
 
 func (p *screen) versionRow(b *query.Board) views.Row {

@@ -4,7 +4,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/query"
 	"github.com/coordsvc/coordsvc/internal/rules/health"
 	"github.com/coordsvc/coordsvc/internal/web/views"
@@ -53,8 +52,8 @@ func (p *screen) worstProblems(groups []query.GroupSummary, withPaused bool) nod
 		shown := each(listOf(causes, problemsShown).Items, func(c query.Cause) views.Row {
 			return p.problemRow(&c, nil)
 		})
-		orphans := pick(p.isOverview, nil, p.orphanProblemRows(g.Group, &g.Health)) // the overview has a panel for them
-		for _, r := range slices.Concat(orphans, shown, p.groupProblemRows(g.Group, &g.Health)) {
+		orphans := pick(p.isOverview, nil, p.outageRows(g.Group, &g.Health)) // the overview has a panel for them
+		for _, r := range slices.Concat(orphans, shown, p.alarmRows(g.Group, &g.Health)) {
 			r.Cells[0] = all(r.Cells[0], when(several, subline(groupName(g.Group))))
 			rows = append(rows, r)
 		}
@@ -106,83 +105,4 @@ func (p *screen) sharedCause(t *query.Cause) node {
 	return all("Other causes, such as:", join("", each(t.First, func(x query.Placement) node {
 		return subline(textf("{}: {}", x.Subscription, sentence(x.Status.Cause)))
 	})))
-}
-
-// orphanProblemRows returns the row for watched subscriptions that are orphaned, or whose workers keep crashing.
-func (p *screen) orphanProblemRows(group string, h *health.Group) (rows []views.Row) {
-	g, _ := p.counts(group)
-	for _, t := range h.Problems {
-		if t.Event != model.EventSubscriptionOrphaned {
-			continue
-		}
-		label, section := capitalise(model.WordWithoutWorker), "orphaned"
-		remedies := p.actionLink("Dismiss", "dismiss", paramGroup, group, paramWork, workStill, paramAll, "1")
-		subject := countNoun(t.Count, "subscription", "subscriptions")
-		if t.LostAs != "" { // no orphan is left to dismiss
-			subject, label = "Last workers", capitalise(t.LostAs.Word(model.IntentHealthFailure))
-			remedies = p.actionLink("Forget", "forget", paramGroup, group, paramStatus, string(t.LostAs), paramAll, "1")
-		}
-		if g.InCrashLoops > 0 {
-			label, section = capitalise(model.WordCrashLoop), model.WordCrashLoop
-			remedies = nil
-		}
-		switch t.Kind {
-		case health.OfJobs:
-			subject, label, section = countNoun(t.Count, "job", "jobs"), "Failing", "job"
-			remedies = pick(g.OpenOrphans > 0, remedies, nil) // a run that is going leaves nothing to dismiss
-		case health.OfFlapping:
-			label, section = "Flapping", "flapping"
-			remedies = nil
-		}
-		r := row(elementID("t", group, "orphaned"), p.linkTo(p.at("/subscriptions", paramGroup, group), subject),
-			all(views.Badge(status(toneAlarm, label)), subline(textf("for {}", p.age(t.Since)))),
-			all(sentence(t.Cause), subline(withCommands(t.Advice))),
-			all(rowActions(remedies, subject), subline(views.Help(p.BasePath, section))))
-		r.Key = toneAlarm
-		r.Urgent = true
-		rows = append(rows, r)
-	}
-	return rows
-}
-
-// groupProblemRows returns the rows for the alarms that no subscription's state shows.
-func (p *screen) groupProblemRows(group string, h *health.Group) []views.Row {
-	rows := p.checkpointProblemRows(group, h)
-	for _, t := range h.Problems {
-		if t.Event != model.EventSubscriptionUnderstaffed {
-			continue
-		}
-		r := row(elementID("t", group, "understaffed"),
-			p.linkTo(p.at("/peers", paramGroup, group), countNoun(t.Count, "worker", "workers")),
-			all(views.Badge(status(toneAlarm, "Missing")), subline(textf("for {}", p.age(t.Since)))),
-			all(sentence(t.Cause), subline(withCommands(t.Advice))), views.Help(p.BasePath, "understaffed"))
-		r.Key = toneAlarm
-		r.Urgent = true
-		rows = append(rows, r)
-	}
-	return rows
-}
-
-// checkpointProblemRows returns the rows for subscriptions that run, but have lost their checkpoint or cannot save it.
-func (p *screen) checkpointProblemRows(group string, h *health.Group) (rows []views.Row) {
-	for _, t := range h.Problems {
-		if t.Event != model.EventSubscriptionRewound && t.Event != model.EventSubscriptionUnsaved {
-			continue
-		}
-		kind := strings.TrimPrefix(string(t.Event), "subscription.")
-		events := p.at("/events", paramGroup, group, paramType, string(t.Event))
-		r := row(
-			elementID("t", group, kind),
-			p.linkTo(events, countNoun(t.Count, "checkpoint", "checkpoints")),
-			all(
-				views.Badge(status(toneAlarm, capitalise(kind))),
-				subline(textf("for {}", p.age(t.Since))),
-			),
-			sentence(t.Cause),
-			views.Help(p.BasePath, kind),
-		)
-		r.Urgent = true
-		rows = append(rows, r)
-	}
-	return rows
 }

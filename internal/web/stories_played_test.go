@@ -57,7 +57,7 @@ var playedStories = []playedStory{
 		d.passes(2 * time.Minute)
 		delete(d.running, "consumer-2")
 		d.passes(time.Minute)
-	}, []string{"Needs attention", "1 worker Missing"}},
+	}, []string{"Needs attention", "1 worker Understaffed"}},
 	{"version-must-last", "/groups/" + longGroup, (*day).deploysACommit, []string{"3f9a2c71 → b84e07d5", "to last"}},
 	{"groups-alike", "/", func(d *day) {
 		d.starts("prod-us-east-1-order-events-consumer", "us-1", oldCommit, "orders")

@@ -10,6 +10,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/rules/health"
 	"github.com/coordsvc/coordsvc/internal/rules/notify"
+	"github.com/coordsvc/coordsvc/internal/rules/outages"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -142,6 +143,9 @@ func (a *alarmState) notBefore(v *state.State) (due time.Time) {
 		e, _ := notify.EventOf(d) // compose reports an error
 		due = model.Later(due, notify.SilencedUntil(v, &e))
 	}
+	if a.wouldEndTooEarly() {
+		return model.Later(due, a.now.Add(time.Second))
+	}
 	if !a.isUpdate() {
 		return due
 	}
@@ -149,6 +153,13 @@ func (a *alarmState) notBefore(v *state.State) (due time.Time) {
 		due = model.Later(due, a.delivery.CreatedAt.Add(updateAfter))
 	}
 	return model.Later(due, notify.SilencedUntil(v, &model.Event{Data: model.EventData{Group: a.group}}))
+}
+
+// wouldEndTooEarly reports whether "Resolved" must wait for work that had stopped before it, and is still down. That
+// work either returns, or continues the alarm.
+func (a *alarmState) wouldEndTooEarly() bool {
+	return a.lastSentCount > 0 && a.hasEnded() && a.Raised.IsOfOutage() &&
+		outages.IsPending(a.view, a.group, a.delivery.CreatedAt)
 }
 
 // mustRepeat reports whether the message is sent even if it says the same as the last one.

@@ -3,12 +3,14 @@ package webhook
 import (
 	"fmt"
 	"net/http"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -49,8 +51,9 @@ func TestNextMessage_APagerGetsEachGroupAndThoseThatAreDownFirst(t *testing.T) {
 		c.answer(http.StatusOK, 3*time.Second)
 		c.alarms("first", 1)
 		c.after(time.Second)
-		c.serves("partly", "p-1")
+		c.serves("partly", "p-1", "p-2")
 		c.alarms("partly", 2)
+		c.serves("partly", "p-1")
 		c.after(time.Second / 2)
 		c.alarms("wholly", 1)
 		lines := c.after(10 * time.Second)
@@ -60,9 +63,31 @@ func TestNextMessage_APagerGetsEachGroupAndThoseThatAreDownFirst(t *testing.T) {
 	})
 }
 
+func TestNotBefore_ResolvedWaitsForWorkThatHadStoppedBeforeIt(t *testing.T) {
+	t.Parallel()
+	withChannel(t, state.FormatSlack, func(t *testing.T, c *channel) {
+		beat := func(id string) {
+			_, err := c.c.Heartbeat(t.Context(),
+				model.Heartbeat{Group: "g", InstanceID: id, Subscriptions: []string{id}})
+			require.NoError(t, err)
+		}
+		c.after(time.Minute)
+		beat("a")
+		c.after(4 * time.Second)
+		beat("b")
+		require.Len(t, c.after(43*time.Second), 1)
+		beat("a")
+		assert.Len(t, c.after(10*time.Second), 1)
+		beat("a")
+		beat("b")
+		assert.Contains(t, strings.Join(c.after(5*time.Second), ""), "Resolved")
+	})
+}
+
 func TestNextMessage_ANewAlarmGoesBeforeAnEarlierEnd(t *testing.T) {
 	t.Parallel()
 	withChannel(t, state.FormatTeams, func(t *testing.T, c *channel) {
+		c.serves("partly", "p-1", "p-2")
 		c.serves("partly", "p-1")
 		c.alarms("first", 1)
 		c.after(2 * time.Second)

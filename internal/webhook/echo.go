@@ -1,6 +1,7 @@
 package webhook
 
 import (
+	"encoding/base64"
 	"maps"
 	"net/url"
 	"slices"
@@ -9,13 +10,18 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// withoutSecrets hides the values in a receiver's response that the API shows to nobody. Only those who may edit the
+// withoutSecrets hides the values in a receiver's response that no page shows. Only those who may edit the
 // webhook see the response, so this need not find every spelling. It keeps `webhook test` from putting them into a log.
 func withoutSecrets(w *state.Webhook, response string) string {
 	const shortest = 8 // a shorter value would also match ordinary words
 	secrets := append(slices.Collect(maps.Values(w.Headers)), w.RoutingKey)
-	if u, err := url.Parse(w.URL); err == nil && w.Format != "" {
-		secrets = append(secrets, u.EscapedPath(), u.RawQuery)
+	if u, err := url.Parse(w.URL); err == nil {
+		password, _ := u.User.Password()
+		basic := base64.StdEncoding.EncodeToString([]byte(u.User.Username() + ":" + password))
+		secrets = append(secrets, password, basic, u.RawQuery)
+		if w.Format != "" {
+			secrets = append(secrets, u.EscapedPath())
+		}
 	}
 	for _, secret := range secrets {
 		if len(secret) >= shortest {

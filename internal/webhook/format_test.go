@@ -36,7 +36,9 @@ func withAllAlarms(text string) *state.State {
 	d.PutRollout(&state.Rollout{Group: text, NewVersion: failures.NewVersion{Version: text}, FailingSince: d.Now})
 	for _, suffix := range []string{"1", "2", "3", "4"} {
 		x := &state.Placement{Group: text, Subscription: text + suffix, Phase: model.PhaseFree}
-		x.Alarm = state.Alarm{Unserved: true, DownSince: d.Now}
+		x.DownSince = d.Now
+		alarm := state.OutageAlarm{Cause: state.NoWorker, Since: d.Now, Event: model.EventSubscriptionUnserved}
+		d.PutOutage(x.Name(), &state.Outage{Group: text, Subscription: x.Subscription, OutageAlarm: alarm})
 		x.History = failures.History{FailedOn: text, Failure: text + text}
 		x.NotBefore = d.Now
 		d.PutPlacement(x.Name(), x)

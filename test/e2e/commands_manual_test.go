@@ -63,7 +63,7 @@ func TestASingleReplicaHasThePartsAndVariablesOfTheManual(t *testing.T) {
 		require.NoError(t, err, "%s", out)
 	}
 	s.get("/healthz")
-	assert.Contains(t, s.text("/docs/runbooks.md"), `id="coordsvcorphansopen"`, "without a token")
+	assert.Contains(t, s.text("/docs/runbooks.md"), `id="coordsvcalarm"`, "without a token")
 	var parts []string
 	for _, part := range items(t, object{"items": s.with(token).get("/readyz?verbose")["parts"]}) {
 		parts = append(parts, fmt.Sprint(part["name"]))

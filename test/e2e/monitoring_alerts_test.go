@@ -56,12 +56,12 @@ func TestAlertsFireAboutARealServiceInARealPrometheus(t *testing.T) {
 	s.call(http.StatusAccepted, http.MethodPost, "/v1/shutdowns", object{
 		"group": "orders", "instance_id": "worker-lost", "intent": "graceful", "finished": true,
 	})
-	p.awaitOnly("CoordsvcOrphansOpen")
-	orphans := p.alert("CoordsvcOrphansOpen")
+	p.awaitOnly("CoordsvcAlarm")
+	orphans := p.alert("CoordsvcAlarm")
 	assert.Equal(t, "orders", orphans.Labels["group"])
 	assert.Equal(t, "critical", orphans.Labels["severity"])
-	assert.Equal(t, "1 subscriptions of orders are orphans.", orphans.Annotations["summary"])
-	assert.Equal(t, s.url+"/docs/runbooks.md#coordsvcorphansopen", orphans.Annotations["runbook_url"])
+	assert.Equal(t, "Work of orders is not getting done.", orphans.Annotations["summary"])
+	assert.Equal(t, s.url+"/docs/runbooks.md#coordsvcalarm", orphans.Annotations["runbook_url"])
 	s.keepBeating("worker-survivor", always(object{"group": "orders", "subscriptions": []string{"invoices"}}))
 	p.awaitOnly()
 
@@ -82,7 +82,7 @@ func TestAlertsFireAboutARealServiceInARealPrometheus(t *testing.T) {
 	assert.Equal(t, strings.TrimPrefix(s.url, "http://"), p.alert("CoordsvcReplicaDown").Labels["instance"])
 	ever := p.names(`count by (alertname) (count_over_time(ALERTS{alertstate="firing"}[10m]))`)
 	assert.Equal(t, []string{
-		"CoordsvcDown", "CoordsvcOrphansOpen", "CoordsvcPeersOverdue", "CoordsvcReplicaDown",
+		"CoordsvcAlarm", "CoordsvcDown", "CoordsvcPeersOverdue", "CoordsvcReplicaDown",
 		"CoordsvcSubscriptionsUnserved",
 	}, ever, "what fired at any time")
 }

@@ -128,7 +128,7 @@ func TestEverySurfaceGivesOneAnswerToIsItWorking(t *testing.T) {
 			want.play(t, s)
 			awaitJoin(s, "a")
 			s.call(http.StatusOK, http.MethodPut, "/v1/workloads/default",
-				object{"subscriptions": []string{"s", "u"}, "alert_after_seconds": 6})
+				object{"subscriptions": []string{"s", "u"}, "alert_after_seconds": 6, "start_within_seconds": 6})
 			var wrong []string
 			defer func() { assert.Empty(t, wrong) }()
 			require.Eventually(t, func() bool {
@@ -139,12 +139,16 @@ func TestEverySurfaceGivesOneAnswerToIsItWorking(t *testing.T) {
 	}
 }
 
-func TestAGroupWhoseWorkersHaveLeftCountsNothingAsWorking(t *testing.T) {
+func TestTheWorkOfAGroupWhoseWorkersHaveLeftWaitsUntilItIsDismissed(t *testing.T) {
 	t.Parallel()
 	s := serve(t, t.TempDir())
 	w := wrap(t, s.url, "a", "echo up; "+forEver, "--each", "s")
 	w.awaitLine("up")
 	w.signal(syscall.SIGTERM)
+	eventually(t, "the work waits", func() bool {
+		return strings.Contains(s.prints("workload", "show", "default"), "0 of 1 running")
+	})
+	s.prints("orphans", "dismiss", "--group", "default", "s")
 	eventually(t, "status says so", func() bool {
 		return strings.Contains(s.prints("status"), "it has no subscriptions")
 	})

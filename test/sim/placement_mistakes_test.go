@@ -173,7 +173,7 @@ var runMistakes = []mistake{
 	{"an unchanged heartbeat ends no streak", "rules/placement/serve.go", " || provesRunHealthy(s, now, hb)", ""},
 	{"a process that is back has crashed", ownership, "	o.withdrawFalseCrashes()\n", ""},
 	{
-		"each start ends the alarm", "rules/placement/alarm.go",
+		"each start ends the alarm", "rules/placement/downtime.go",
 		"finishes) && (!o.Failing() || o.ProgressToken == o.Token)", "finishes)",
 	},
 	{"one bad run raises the alarm", "failures/history.go", "h.Streak >= 2", "h.Streak >= 1"},

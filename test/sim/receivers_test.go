@@ -233,7 +233,7 @@ func (r *receivers) checkLastWords() {
 		for o := range p.Episode.Open() {
 			truth[o.ID] = true
 		}
-		truth[p.ID] = v.PeerAlarms.Of(state.GroupOf(name), p.ID, model.EventSubscriptionOrphaned).Raised()
+		truth[p.ID] = v.Outages.OrphanedBy(state.GroupOf(name), p.ID).Len > 0
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()

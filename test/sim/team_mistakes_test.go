@@ -11,8 +11,8 @@ var teamMistakes = []mistake{
 		"drain.StoppedAt = stoppedBefore(old, n)", "_ = stoppedBefore",
 	},
 	{
-		"dismiss_after hides the loss of a group", "rules/peers/dismiss_after.go",
-		"crashed && !hasHealthyPeer(d, p.Group)", "crashed && false",
+		"dismiss_after hides the loss of a group", "rules/outages/dismiss_after.go",
+		"hasCrashed(o.Peer) && !hasHealthyPeer(d, o.Group)", "false",
 	},
 	{
 		"any waiting heartbeats excuse a silent worker", "monitor/backlog.go",
@@ -28,25 +28,25 @@ var teamMistakes = []mistake{
 		"mayBeDismissed) &&", "mayBeDismissed) && false &&",
 	},
 	{
-		"an idle old worker holds up a rollout", "rules/peers/verdict.go",
-		"time.Time{}) {\n\t\treturn false", "time.Time{}) || len(versionsOf(j.s, j.Group)) > 1 {\n\t\treturn false",
+		"an idle old worker holds up a rollout", "rules/deploys/verdict.go",
+		"!= nil {\n\t\treturn false", "!= nil || len(j.s.Peers.VersionsIn(j.Group)) > 1 {\n\t\treturn false",
 	},
 	{
-		"dismiss_after ends the alarm of a group without work", "rules/peers/dismiss_after.go",
+		"dismiss_after ends the alarm of a group without work", "rules/outages/dismiss_after.go",
 		" && !s.HasWork(group)", " && false",
 	},
 	{"a minute of life proves success", "state/peer_crashes.go", "2*c.LongestRun", "0"},
-	{"outages do not add up", "rules/peers/alarm.go", "	a.findFlapping(p)\n", ""},
-	{"too few workers raise no alarm", "rules/peers/staffing.go", "d.Staff(group) < *needed", "false"},
-	{"a job raises no alarm", "rules/peers/alarm.go", "			a.findJobs()\n", ""},
+	{"outages do not add up", "rules/outages/review.go", "case r.keepsStopping():", "case false:"},
+	{"too few workers raise no alarm", "rules/outages/staffing.go", "d.Staff(group) < *needed", "false"},
+	{"a job raises no alarm", "rules/outages/review.go", `job.Trouble != "" &&`, "false &&"},
 	{"a broken chat raises no alarm", "rules/order.go", "		notify.AnnounceBrokenWebhooks,\n", ""},
 }
 
 // rolloutMistakes end a watched rollout without evidence. The coordinator's stories must catch them.
 var rolloutMistakes = []mistake{
 	{
-		"a rollout is undone although work is missing", "rules/peers/verdict.go",
-		" && j.allWorkRuns() && others", " && others",
+		"a rollout is undone although work is missing", "rules/deploys/verdict.go",
+		" && j.allWorkRuns() && j.s.Peers.Other", " && j.s.Peers.Other",
 	},
-	{"a rollout is abandoned in a grace period", "rules/peers/rollout.go", " || d.Now.Before(d.QuietUntil)", ""},
+	{"a rollout is abandoned in a grace period", "rules/deploys/rollout.go", " || d.Now.Before(d.QuietUntil)", ""},
 }

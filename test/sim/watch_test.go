@@ -127,7 +127,7 @@ func (w *watch) fateOf(sub string, p *process, h *handler) fate {
 }
 
 func (w *watch) countAlarm(old, x *state.Placement) {
-	if old != nil && !old.Unserved && x.Unserved {
+	if old != nil && !old.IsUnserved() && x.IsUnserved() {
 		w.alarms[x.Subscription]++
 	}
 }

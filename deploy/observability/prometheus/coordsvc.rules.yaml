@@ -197,18 +197,17 @@ groups:
 
   - name: coordsvc-peers
     rules:
-      # Orphans, for longer than survivors should need.
-      - alert: CoordsvcOrphansOpen
+      # Any alarm that has no rule of its own. No `for`: the service has waited for alert_after already.
+      - alert: CoordsvcAlarm
         expr: >-
-          max by (job, namespace, group) (coordsvc_orphans_open > 0 or coordsvc_subscriptions_crash_looping) > 0
-          unless max by (job, namespace, group) (coordsvc_group_health{health=~"fine|changing"}) == 1
-        for: 5m
+          max by (job, namespace, group, alarm) (coordsvc_group_alarms{alarm!~
+          "subscription[.](unserved|understaffed|stalled|rewound|unsaved|stuck|overdue|conflict)|rollout[.]failing"}) > 0
         labels: { severity: critical }
         annotations:
-          summary: "{{ $value }} subscriptions of {{ $labels.group }} are orphans."
-          description: "{{ $value }} subscriptions of the group {{ $labels.group }} are orphans, and no survivor took them over."
-          runbook_url: "{{ with $externalLabels.coordsvc_url }}{{ . }}/{{ end }}docs/runbooks.md#coordsvcorphansopen"
-          dashboard_path: /orphans?group={{ $labels.group | urlquery }}
+          summary: Work of {{ $labels.group }} is not getting done.
+          description: "The alarm {{ $labels.alarm }} is open. `coordsvc status {{ $labels.group }}` gives the cause."
+          runbook_url: "{{ with $externalLabels.coordsvc_url }}{{ . }}/{{ end }}docs/runbooks.md#coordsvcalarm"
+          dashboard_path: /groups?group={{ $labels.group | urlquery }}
 
       # Half a group at once: the network rather than the peers.
       - alert: CoordsvcMassStaleness
@@ -218,33 +217,6 @@ groups:
           summary: At least half of a group timed out at once.
           description: At least half of a group's four or more healthy peers turned stale within one heartbeat timeout at {{ $labels.job }}. Their orphans are held for one timeout.
           runbook_url: "{{ with $externalLabels.coordsvc_url }}{{ . }}/{{ end }}docs/runbooks.md#coordsvcmassstaleness"
-
-      # With dismiss_after, such a group has neither orphans nor subscriptions.
-      - alert: CoordsvcGroupLost
-        expr: >-
-          max by (job, namespace, group) (coordsvc_group_health{health="down"}) == 1
-          and max by (job, namespace, group) (coordsvc_peers{status="healthy"}) == 0
-          unless max by (job, namespace, group) (coordsvc_orphans_open > 0 or coordsvc_subscriptions_unserved > 0)
-        labels: { severity: critical }
-        annotations:
-          summary: The last workers of {{ $labels.group }} have crashed.
-          description: The group {{ $labels.group }} has no healthy worker, and none has taken the place of those that crashed.
-          runbook_url: "{{ with $externalLabels.coordsvc_url }}{{ . }}/{{ end }}docs/runbooks.md#coordsvcgrouplost"
-          dashboard_path: /groups?group={{ $labels.group | urlquery }}
-
-      # A job that hangs has no orphan, and neither has a flapping worker between its outages.
-      - alert: CoordsvcWorkNotDone
-        expr: >-
-          max by (job, namespace, group) (coordsvc_subscriptions_orphaned) > 0
-          and max by (job, namespace, group) (coordsvc_peers{status="healthy"}) > 0
-          unless max by (job, namespace, group) (coordsvc_orphans_open > 0 or coordsvc_subscriptions_crash_looping > 0)
-        for: 5m
-        labels: { severity: critical }
-        annotations:
-          summary: Work of {{ $labels.group }} has a worker, but does not get done.
-          description: "`coordsvc status {{ $labels.group }}` names the job or the worker."
-          runbook_url: "{{ with $externalLabels.coordsvc_url }}{{ . }}/{{ end }}docs/runbooks.md#coordsvcworknotdone"
-          dashboard_path: /groups?group={{ $labels.group | urlquery }}
 
       - alert: CoordsvcWorkersMissing
         expr: max by (job, namespace, group) (coordsvc_peers_missing) > 0

@@ -483,38 +483,13 @@ tests:
           - { labels: '{alertname="CoordsvcWebhookBroken"}', value: 1 }
       - { expr: 'count by (alertname) (ALERTS{alertstate="firing"})', eval_time: 80m, exp_samples: [] }
 
-  - name: A group with dismiss_after loses all its workers.
-    interval: 15s
-    input_series:
-      - { series: 'up{job="coordsvc", instance="coordsvc-1:8080"}', values: '1x320' }
-      - { series: 'coordsvc_group_health{job="coordsvc", instance="coordsvc-1:8080", group="orders", health="down"}', values: '0x80 1x120 0x120' }
-      - { series: 'coordsvc_peers{job="coordsvc", instance="coordsvc-1:8080", group="orders", status="healthy"}', values: '2x77 0x123 2x120' }
-      - { series: 'coordsvc_orphans_open{job="coordsvc", instance="coordsvc-1:8080", group="orders"}', values: '0x77 2x2 0x240' }
-    alert_rule_test:
-      - alertname: CoordsvcGroupLost
-        eval_time: 22m
-        exp_alerts:
-          - exp_labels: { group: orders, job: coordsvc, severity: critical }
-            exp_annotations:
-              summary: The last workers of orders have crashed.
-              description: The group orders has no healthy worker, and none has taken the place of those that crashed.
-              dashboard_path: /groups?group=orders
-              runbook_url: docs/runbooks.md#coordsvcgrouplost
-    promql_expr_test:
-      - { expr: 'count by (alertname) (ALERTS{alertstate="firing"})', eval_time: 19m, exp_samples: [] }
-      - expr: 'count by (alertname) (ALERTS{alertstate="firing"})'
-        eval_time: 22m
-        exp_samples:
-          - { labels: '{alertname="CoordsvcGroupLost"}', value: 1 }
-      - { expr: 'count by (alertname) (ALERTS{alertstate="firing"})', eval_time: 80m, exp_samples: [] }
-
   - name: A queue loses three of its consumers, and a job hangs.
     interval: 15s
     input_series:
       - { series: 'up{job="coordsvc", instance="coordsvc-1:8080"}', values: '1x320' }
       - { series: 'coordsvc_peers_missing{job="coordsvc", instance="coordsvc-1:8080", group="orders"}', values: '0x80 3x120 0x120' }
-      - { series: 'coordsvc_subscriptions_orphaned{job="coordsvc", instance="coordsvc-1:8080", group="jobs"}', values: '0x80 1x120 0x120' }
-      - { series: 'coordsvc_peers{job="coordsvc", instance="coordsvc-1:8080", group="jobs", status="healthy"}', values: '1x320' }
+      - { series: 'coordsvc_group_alarms{job="coordsvc", instance="coordsvc-1:8080", group="jobs", alarm="subscription.orphaned"}', values: '0x80 1x120 0x120' }
+      - { series: 'coordsvc_group_alarms{job="coordsvc", instance="coordsvc-1:8080", group="orders", alarm="subscription.understaffed"}', values: '0x80 3x120 0x120' }
     alert_rule_test:
       - alertname: CoordsvcWorkersMissing
         eval_time: 22m
@@ -525,22 +500,22 @@ tests:
               description: The group orders has fewer workers than its min_workers.
               dashboard_path: /groups?group=orders
               runbook_url: docs/runbooks.md#coordsvcworkersmissing
-      - alertname: CoordsvcWorkNotDone
+      - alertname: CoordsvcAlarm
         eval_time: 27m
         exp_alerts:
-          - exp_labels: { group: jobs, job: coordsvc, severity: critical }
+          - exp_labels: { alarm: subscription.orphaned, group: jobs, job: coordsvc, severity: critical }
             exp_annotations:
-              summary: Work of jobs has a worker, but does not get done.
-              description: "`coordsvc status jobs` names the job or the worker."
+              summary: Work of jobs is not getting done.
+              description: "The alarm subscription.orphaned is open. `coordsvc status jobs` gives the cause."
               dashboard_path: /groups?group=jobs
-              runbook_url: docs/runbooks.md#coordsvcworknotdone
+              runbook_url: docs/runbooks.md#coordsvcalarm
     promql_expr_test:
       - { expr: 'count by (alertname) (ALERTS{alertstate="firing"})', eval_time: 19m, exp_samples: [] }
       - expr: 'count by (alertname) (ALERTS{alertstate="firing"})'
         eval_time: 27m
         exp_samples:
           - { labels: '{alertname="CoordsvcWorkersMissing"}', value: 1 }
-          - { labels: '{alertname="CoordsvcWorkNotDone"}', value: 1 }
+          - { labels: '{alertname="CoordsvcAlarm"}', value: 1 }
       - { expr: 'count by (alertname) (ALERTS{alertstate="firing"})', eval_time: 80m, exp_samples: [] }
 
   - name: Three messages that nobody can read. What is consumed and refused beside is none of its business.
@@ -576,35 +551,6 @@ tests:
         exp_samples:
           - { labels: '{alertname="CoordsvcSlowCommits"}', value: 1 }
       - { expr: 'count by (alertname) (ALERTS{alertstate="firing"})', eval_time: 80m, exp_samples: [] }
-
-  - name: Two orphans that nobody takes over. Every replica counts them, and they are two all the same.
-    interval: 15s
-    input_series:
-      - { series: 'up{job="coordsvc", instance="coordsvc-1:8080"}', values: '1x320' }
-      - { series: 'up{job="coordsvc", instance="coordsvc-2:8080"}', values: '1x320' }
-      - { series: 'up{job="coordsvc", instance="coordsvc-3:8080"}', values: '1x320' }
-      - { series: 'coordsvc_orphans_open{job="coordsvc", instance="coordsvc-1:8080", group="orders"}', values: '0x80 2x120 0x120' }
-      - { series: 'coordsvc_orphans_open{job="coordsvc", instance="coordsvc-2:8080", group="orders"}', values: '0x80 2x120 0x120' }
-      - { series: 'coordsvc_orphans_open{job="coordsvc", instance="coordsvc-1:8080", group="billing"}', values: '0x80 0x120 0x120' }
-    promql_expr_test:
-      - { expr: 'count by (alertname) (ALERTS{alertstate="firing"})', eval_time: 24m45s, exp_samples: [] }
-      - expr: 'count by (alertname) (ALERTS{alertstate="firing"})'
-        eval_time: 26m
-        exp_samples:
-          - { labels: '{alertname="CoordsvcOrphansOpen"}', value: 1 }
-      - { expr: 'count by (alertname) (ALERTS{alertstate="firing"})', eval_time: 80m, exp_samples: [] }
-
-  - name: A worker restarts too fast to leave orphans.
-    interval: 15s
-    input_series:
-      - { series: 'up{job="coordsvc", instance="coordsvc-1:8080"}', values: '1x320' }
-      - { series: 'coordsvc_orphans_open{job="coordsvc", instance="coordsvc-1:8080", group="orders"}', values: '0x320' }
-      - { series: 'coordsvc_subscriptions_crash_looping{job="coordsvc", instance="coordsvc-1:8080", group="orders"}', values: '0x80 2x120 0x120' }
-    promql_expr_test:
-      - expr: 'count by (alertname) (ALERTS{alertstate="firing"})'
-        eval_time: 26m
-        exp_samples:
-          - { labels: '{alertname="CoordsvcOrphansOpen"}', value: 1 }
 
   - name: Half a group falls silent.
     interval: 15s
@@ -932,19 +878,9 @@ tests:
   - name: What the alerts say
     interval: 15s
     input_series:
-      - { series: 'coordsvc_orphans_open{job="coordsvc", instance="coordsvc-1:8080", group="orders"}', values: '2x80' }
       - { series: 'coordsvc_dropped_total{job="coordsvc", instance="coordsvc-1:8080", reason="peer_limit"}', values: '0x40 10x40' }
       - { series: 'up{job="another"}', values: '1x80' }
     alert_rule_test:
-      - alertname: CoordsvcOrphansOpen
-        eval_time: 10m
-        exp_alerts:
-          - exp_labels: { severity: critical, job: coordsvc, group: orders }
-            exp_annotations:
-              summary: 2 subscriptions of orders are orphans.
-              description: 2 subscriptions of the group orders are orphans, and no survivor took them over.
-              runbook_url: docs/runbooks.md#coordsvcorphansopen
-              dashboard_path: /orphans?group=orders
       - alertname: CoordsvcDropped
         eval_time: 15m
         exp_alerts:

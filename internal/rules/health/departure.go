@@ -9,7 +9,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/model/spelling"
-	"github.com/coordsvc/coordsvc/internal/rules/peers"
+	"github.com/coordsvc/coordsvc/internal/rules/outages"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -41,8 +41,8 @@ func departureOf(p *state.Peer, sub string) (_ departure, found bool) {
 	return d, true
 }
 
-// departuresOf returns the departed workers that have caused an alarm about missing work, the newest first.
-func departuresOf(s *state.State, group string, alarm model.EventType) (all []departure) {
+// departuresOf returns the departed workers that have caused some outages, the newest first.
+func departuresOf(s *state.State, some []*state.Outage) (all []departure) {
 	seen := map[*state.Peer]bool{}
 	keep := func(d departure) {
 		if !seen[d.Peer] {
@@ -58,16 +58,8 @@ func departuresOf(s *state.State, group string, alarm model.EventType) (all []de
 			}
 		}
 	}
-	if alarm == model.EventSubscriptionUnserved {
-		for _, x := range s.Placements.Select(group, state.Unserved).First(maxSampled) {
-			add(s.Peers.OrphanOwner(group, x.Subscription), x.Subscription)
-		}
-	}
-	for _, a := range s.PeerAlarms.NewestRaised(group, alarm, maxSampled) {
-		// A crash loop has its own description.
-		if len(a.Subscriptions) > 0 && !s.Crashes.Of(group, a.Subscriptions[0]).IsLoop() {
-			add(s.Peers.LookUp(group, a.InstanceID), a.Subscriptions[0])
-		}
+	for _, o := range some {
+		add(s.Peers.LookUp(o.Group, o.Worker), o.Subscription)
 	}
 	slices.SortStableFunc(all, func(a, b departure) int { return b.at.Compare(a.at) })
 	return all
@@ -171,12 +163,28 @@ func commonLabels(s *state.State, lost []departure) (labels []string) {
 	return labels[:min(len(labels), 2)]
 }
 
-// describeMissingWorkers sets the cause and the advice for watched subscriptions that have no worker.
-func (t *Problem) describeMissingWorkers(s *state.State, now time.Time, group string) {
-	all := departuresOf(s, group, t.Event)
-	if len(all) == 0 {
-		return
+func (t *Problem) describeMissingWorkers(s *state.State, now time.Time, some []*state.Outage) {
+	group := some[0].Group
+	all := departuresOf(s, some)
+	example, alike := s.Placements.CommonestUnserved(group)
+	switch {
+	case len(all) > 0:
+		t.describeLeavers(s, now, all)
+	case example != nil && s.Placements.Get(some[0].Name()) != nil:
+		t.Cause = withPartialCount(OfPlacement(s, now, example).Cause, min(alike, t.Count), t.Count)
+	case !s.UsesClaims(group) && t.Event == model.EventSubscriptionOrphaned:
+		t.Cause = "the store has lost these members; add them again"
+	default:
+		t.Cause = causeOfAlarm(model.EventSubscriptionOrphaned)
 	}
+	if t.Event == model.EventSubscriptionOrphaned && OrphansPileUp(s, group) {
+		t.Cause += "; " + PileUpAdvice
+	}
+}
+
+// describeLeavers sets the cause and the advice for watched subscriptions that have no worker.
+func (t *Problem) describeLeavers(s *state.State, now time.Time, all []departure) {
+	group := all[0].Group
 	t.Cause = describeDepartures(s, now, all) + ", and no worker has taken over"
 	t.Advice = "Start a worker for this work."
 	if !slices.ContainsFunc(all, func(d departure) bool { return !d.hasFinished() }) {
@@ -189,9 +197,9 @@ func (t *Problem) describeMissingWorkers(s *state.State, now time.Time, group st
 		t.Advice += " Check whether the supervisor's deadline is long enough for a stop."
 	}
 	switch {
-	case t.Event == model.EventSubscriptionUnserved:
+	case s.Declared(group, all[0].Subscription):
 		t.Advice += " If the work is no longer needed, remove it from the workload."
-	case peers.HasLostItsWork(s, group):
+	case outages.HasLostItsWork(s, group):
 		t.Advice += " dismiss_after does not apply, because the group has no work left. If it scales to zero, run " +
 			shellCommand("workload set", group, "min_workers=0") + "."
 	case t.Count > 1:

@@ -8,8 +8,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/failures"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/model/spelling"
+	"github.com/coordsvc/coordsvc/internal/rules/deploys"
 	"github.com/coordsvc/coordsvc/internal/rules/notify"
-	"github.com/coordsvc/coordsvc/internal/rules/peers"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -71,7 +71,7 @@ func OfGroup(s *state.State, now time.Time, group string) Group {
 		g.StandIn = shortName(p.ID) + " stands in for " + shortName(cmp.Or(p.Replacement.For, "a lost worker"))
 	}
 	if len(g.Problems) > 0 {
-		g.applyProblems(hasLostItsWorkers(s, group) || s.Crashes.Of(group, state.AnyWork).IsLoop() ||
+		g.applyProblems(s.Outages.Of(group, state.AnyWork).Raised() ||
 			s.Staffings.Of(group).Missing > 0 && s.Staff(group) == 0)
 		return g
 	}
@@ -116,7 +116,7 @@ func describeChanges(s *state.State, now time.Time, group string) (changes []str
 		changes = append(changes, versionOf(r)+" is rolling out")
 	}
 	if r := s.WatchedRollouts.Current(group); r != nil {
-		if j := peers.JudgeRollout(s, r, now); j.Active {
+		if j := deploys.JudgeRollout(s, r, now); j.Active {
 			changes = append(changes, j.String())
 		}
 	}

@@ -34,7 +34,8 @@ func isMissing(d *state.Draft, x *state.Placement) {
 
 func isUnserved(d *state.Draft, x *state.Placement) {
 	isMissing(d, x)
-	x.Unserved = true
+	alarm := state.OutageAlarm{Cause: state.NoWorker, Since: earlier, Event: model.EventSubscriptionUnserved}
+	d.PutOutage(x.Name(), &state.Outage{Group: x.Group, Subscription: x.Subscription, OutageAlarm: alarm})
 }
 
 func isPaused(d *state.Draft, x *state.Placement) {

@@ -12,10 +12,11 @@ import (
 // statusOfJob returns the status of a job's subscription, unless a run is going and no alarm is open.
 func statusOfJob(s *state.State, now time.Time, k model.SubscriptionKey) (_ Status, found bool) {
 	job := s.Jobs.Of(k.Group, k.Subscription)
-	if job == nil || !job.IsIdle() && job.Trouble == "" || !job.StartedAt.IsZero() && job.AlarmID == "" {
+	alarmed := s.Outages.Of(k.Group, k.Subscription).Raised()
+	if job == nil || !job.IsIdle() && job.Trouble == "" || !job.StartedAt.IsZero() && !alarmed {
 		return Status{}, false
 	}
-	status := Status{Since: job.DownSince, Cause: "the job " + peers.DescribeJob(job, now), NeedsPerson: job.AlarmID != ""}
+	status := Status{Since: job.DownSince, Cause: "the job " + peers.DescribeJob(job, now), NeedsPerson: alarmed}
 	switch job.Trouble {
 	case "":
 		status.State = Idle
@@ -30,27 +31,21 @@ func statusOfJob(s *state.State, now time.Time, k model.SubscriptionKey) (_ Stat
 	return status, true
 }
 
-// describeJobs describes the jobs in the alarm subscription.orphaned.
-func (t *Problem) describeJobs(s *state.State, now time.Time, group string) {
+func (t *Problem) describeJobs(s *state.State, now time.Time, some []*state.Outage) {
 	const named = 3
-	jobs := s.Jobs.Alarmed(group)
-	if jobs.Len == 0 {
-		return
-	}
-	var causes []string
-	for _, job := range jobs.First(named) {
-		causes = append(causes, "the job "+shortName(job.Subscription)+" "+peers.DescribeJob(job, now))
-	}
-	cause := strings.Join(causes, "; ")
-	if jobs.Len < t.Count {
-		t.Cause += "; " + cause
-		return
-	}
-	job := jobs.First(1)[0]
-	t.Kind = OfJobs
-	t.Rollout = 0
+	group := some[0].Group
 	t.What = countWithVerb(t.Count, "job") + " in trouble"
-	t.Cause = cause
+	var causes []string
+	for _, o := range some[:min(len(some), named)] {
+		if job := s.Jobs.Get(o.Name()); job != nil {
+			causes = append(causes, "the job "+shortName(job.Subscription)+" "+peers.DescribeJob(job, now))
+		}
+	}
+	t.Cause = strings.Join(causes, "; ")
+	job := s.Jobs.Get(some[0].Name())
+	if job == nil { // its outage ends in the next ledger entry
+		return
+	}
 	t.Advice = map[state.JobTrouble]string{
 		state.JobFailed:  "Read the job's log.",
 		state.JobLost:    "Find out what has killed that run.",

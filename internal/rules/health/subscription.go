@@ -105,7 +105,7 @@ func OfPlacement(s *state.State, now time.Time, x *state.Placement) Status {
 	down := !x.DownSince.IsZero()
 	status := Status{
 		Since: x.DownSince, Obstacle: placement.Obstacle(s, x), StopsLate: stopsLate(s, now, x),
-		NeedsPerson: x.Unserved || down && placement.HasOrphanAlarm(s, x),
+		NeedsPerson: s.Outages.Of(x.Group, x.Subscription).Raised(),
 	}
 	switch {
 	case status.StopsLate:
@@ -150,14 +150,17 @@ func statusOfServed(s *state.State, x *state.Placement) Status {
 	return Status{State: Served}
 }
 
-// statusOfRunning returns the status of a running subscription if it is stalled, in a crash loop or in conflict. owner
-// may be "".
+// statusOfRunning returns the status of a running subscription if it is stalled, keeps crashing or stopping, or is
+// in conflict. owner may be "".
 func statusOfRunning(s *state.State, k model.SubscriptionKey, owner string) (_ Status, found bool) {
 	if stall := stallOf(s, k, owner); stall != nil {
 		return Status{State: Stalled, Since: stall.Since, Cause: causeOfStall(s, stall), NeedsPerson: true}, true
 	}
 	if streak := s.Crashes.Of(k.Group, k.Subscription); streak.InterruptsWork() {
 		return Status{State: Failing, Since: streak.Since, Cause: crashes, NeedsPerson: true}, true
+	}
+	if o := s.Outages.Of(k.Group, k.Subscription); o.Raised() && o.Cause == state.KeepsStopping {
+		return Status{State: Failing, Since: o.Since, Cause: "it keeps stopping", NeedsPerson: true}, true
 	}
 	if s.Conflicts.Len() > 0 {
 		if c := s.Conflicts.Get(state.Name(k.Group, k.Subscription)); c != nil && c.Announced {
@@ -197,7 +200,7 @@ func statusOfOrphan(s *state.State, k model.SubscriptionKey) (_ Status, found bo
 	default:
 		return Status{
 			State: Waiting, Since: o.StoppedAt(), Cause: causeOfAlarm(model.EventSubscriptionOrphaned),
-			NeedsPerson: s.PeerAlarms.IsOrphaned(k.Group, k.Subscription),
+			NeedsPerson: s.Outages.Of(k.Group, k.Subscription).Raised(),
 		}, true
 	}
 }

@@ -24,10 +24,11 @@ type Problem struct {
 	What, Cause string
 	// Advice has sentences on what to do next, or is "".
 	Advice string
-	// Kind is set if all of subscription.orphaned has one special cause.
-	Kind ProblemKind
-	// LostAs is the status of the group's last workers if they have crashed and their orphans are dismissed, or "".
-	LostAs model.Status
+	// Parts has one problem for each cause, if the alarm is about outages. Outage is the cause of such a part.
+	Parts  []Problem
+	Outage state.OutageCause
+	// Worker is the last worker of a group that has none left, or "".
+	Worker string
 	// Refusal is the part of Cause that describes a rejected heartbeat, or "".
 	Refusal string
 	// Rollout is the Number of the rollout that Cause names, or 0.
@@ -36,15 +37,6 @@ type Problem struct {
 	// detected only at its third crash.
 	NoticedSlowly bool
 }
-
-// ProblemKind is a cause of subscription.orphaned that has its own words, or "".
-type ProblemKind string
-
-// The kinds.
-const (
-	OfJobs     ProblemKind = "job"
-	OfFlapping ProblemKind = "flapping"
-)
 
 func (t *Problem) String() string {
 	switch {
@@ -116,22 +108,8 @@ func causeOfAlarm(alarm model.EventType) string { return notify.AlarmOf(alarm).C
 // findCause sets the cause of those alarms whose own record does not have it.
 func (t *Problem) findCause(s *state.State, now time.Time, group string) {
 	switch t.Event { //nolint:exhaustive // the others have their cause
-	case model.EventSubscriptionUnserved:
-		example, alike := s.Placements.CommonestUnserved(group)
-		t.Cause = withPartialCount(OfPlacement(s, now, example).Cause, alike, t.Count)
-		t.describeMissingWorkers(s, now, group)
-	case model.EventSubscriptionOrphaned:
-		t.describeMissingWorkers(s, now, group)
-		if !s.UsesClaims(group) {
-			t.Cause = "the store has lost these members; add them again"
-		}
-		if OrphansPileUp(s, group) {
-			t.Cause += "; " + PileUpAdvice
-		}
-		t.describeLostWorkers(s, group)
-		t.describeFlapping(s, now, group)
-		t.describeCrashLoops(s, now, group)
-		t.describeJobs(s, now, group)
+	case model.EventSubscriptionUnserved, model.EventSubscriptionOrphaned:
+		t.describeOutages(s, now, group)
 	case model.EventRolloutFailing:
 		t.describeFailingRun(s, s.Rollouts.Failing(group))
 	case model.EventSubscriptionStalled:
@@ -152,7 +130,11 @@ const PileUpAdvice = "if these names never return, set dismiss_after in the work
 // subscriptions after itself.
 func OrphansPileUp(s *state.State, group string) bool {
 	const many = 10
-	return s.PeerAlarms.RaisedIn(group, model.EventSubscriptionOrphaned).Len >= many &&
+	workers := map[string]bool{}
+	for _, o := range s.Outages.WithCause(group, model.EventSubscriptionOrphaned, state.NoWorker).First(maxSampled) {
+		workers[o.Worker] = true
+	}
+	return len(workers) >= many &&
 		s.Peers.CountWithStatus(group, model.StatusHealthy) > 0 && s.UsesClaims(group) &&
 		s.Workloads.Of(group).DismissAfter == 0
 }

@@ -19,9 +19,9 @@ type Alarm struct {
 // queriesOf says where the records of an alarm are.
 func queriesOf(raised model.EventType) AlarmQueries {
 	switch raised { //nolint:exhaustive // only the types that raise an alarm
-	case model.EventSubscriptionUnserved:
-		return unservedQueries()
-	case model.EventSubscriptionOrphaned, model.EventSubscriptionStuck, model.EventSubscriptionOverdue:
+	case model.EventSubscriptionUnserved, model.EventSubscriptionOrphaned:
+		return outageQueries(raised)
+	case model.EventSubscriptionStuck, model.EventSubscriptionOverdue:
 		return peerQueries(raised)
 	case model.EventSubscriptionUnderstaffed:
 		return staffingQueries()

@@ -28,24 +28,26 @@ type AlarmQueries struct {
 // maxSampled limits the records that are read for one alarm.
 const maxSampled = 200
 
-func unservedQueries() AlarmQueries {
+func outageQueries(kind model.EventType) AlarmQueries {
+	ofWorker := kind == model.EventSubscriptionOrphaned
 	return AlarmQueries{
-		Open: func(s *state.State, group string) int { return s.Placements.CountIn(group, state.Unserved) },
+		Open: func(s *state.State, group string) int { return s.Outages.CountIn(group, kind) },
 		Oldest: func(s *state.State, group string) (time.Time, string) {
-			return s.Placements.LongestUnserved(group).DownSince, ""
+			return s.Outages.Raised(group, kind).First(1)[0].Since, ""
 		},
 		Names: func(s *state.State, group string) (names []string) {
-			for _, x := range s.Placements.Select(group, state.Unserved).First(maxSampled) {
-				names = append(names, x.Subscription)
+			for _, o := range s.Outages.Raised(group, kind).First(maxSampled) {
+				names = append(names, o.Subscription)
 			}
-			return names
+			return state.Without(names, []string{state.AnyWork})
 		},
 		since: func(s *state.State, about *model.EventData, sub string) (time.Time, bool) {
-			if x := s.Placements.Get(state.Name(about.Group, sub)); x != nil {
-				return x.DownSince, x.Unserved
+			if o := s.Outages.Of(about.Group, cmp.Or(sub, state.AnyWork)); o != nil {
+				return o.Since, o.Event == kind && (!ofWorker || o.InstanceID == about.InstanceID)
 			}
 			return time.Time{}, false
 		},
+		endsAsWhole: ofWorker,
 	}
 }
 
@@ -195,7 +197,6 @@ func checkpointQueries(kind model.EventType) AlarmQueries {
 
 func peerQueries(kind model.EventType) AlarmQueries {
 	const peersNamed = 3
-	ofSubscriptions := kind == model.EventSubscriptionOrphaned
 	return AlarmQueries{
 		Open: func(s *state.State, group string) int { return s.PeerAlarms.CountIn(group, kind) },
 		Oldest: func(s *state.State, group string) (time.Time, string) {
@@ -203,17 +204,13 @@ func peerQueries(kind model.EventType) AlarmQueries {
 		},
 		Names: func(s *state.State, group string) (names []string) {
 			for _, a := range s.PeerAlarms.RaisedIn(group, kind).First(peersNamed) {
-				if ofSubscriptions {
-					names = append(names, a.Subscriptions...)
-				} else {
-					names = append(names, a.InstanceID)
-				}
+				names = append(names, a.InstanceID)
 			}
 			return names
 		},
-		since: func(s *state.State, about *model.EventData, sub string) (time.Time, bool) {
+		since: func(s *state.State, about *model.EventData, _ string) (time.Time, bool) {
 			if a := s.PeerAlarms.Of(about.Group, about.InstanceID, kind); a.Raised() {
-				return a.Since, !ofSubscriptions || a.Covers(sub)
+				return a.Since, true
 			}
 			return time.Time{}, false
 		},

@@ -51,6 +51,10 @@ func beginningsOf(d *state.Draft, e *model.Event) []*state.WithheldEvent {
 // predatesSilence reports whether an event repeats a problem that began before the silence, so that receivers already
 // know of it. A peer's events repeat the subscriptions of its earlier events.
 func predatesSilence(d *state.Draft, s *state.Silence, e *model.Event) bool {
+	if e.Type == model.EventSubscriptionOrphaned {
+		isOlder := func(o *state.Outage) bool { return o.RaisedAt.Before(d.Now) }
+		return slices.ContainsFunc(d.Outages.OrphanedBy(e.Data.Group, e.Data.InstanceID).First(maxSampled), isOlder)
+	}
 	if e.Type != model.EventOrphanDetected {
 		return d.PeerAlarms.Of(e.Data.Group, e.Data.InstanceID, e.Type).Raised()
 	}
@@ -99,7 +103,8 @@ func delayedEndEvent(s *state.State, w *state.WithheldEvent) json.RawMessage {
 		_, open := alarm.since(s, &e.Data, sub)
 		return open
 	})
-	raisedAgain := s.PeerAlarms.Of(e.Data.Group, e.Data.InstanceID, alarm.Raised).Raised()
+	raisedAgain := s.PeerAlarms.Of(e.Data.Group, e.Data.InstanceID, alarm.Raised).Raised() ||
+		alarm.Raised == model.EventSubscriptionOrphaned && s.Outages.OrphanedBy(e.Data.Group, e.Data.InstanceID).Len > 0
 	if w.OnlyAlarmMessages || len(ended) == 0 || raisedAgain {
 		return nil
 	}

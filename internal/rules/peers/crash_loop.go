@@ -170,30 +170,17 @@ func countCrash(streak *state.CrashStreak, crash *state.ProcessEnd) {
 	streak.Outlasted = false
 }
 
-// storeStreak ends a streak or promotes it to a crash loop, as needed. It stores the result, and queues the affected
-// alarms.
+// storeStreak ends a streak or promotes it to a crash loop, as needed. It stores the result.
 func (r Rules) storeStreak(d *state.Draft, streak *state.CrashStreak) {
-	group := streak.Group
 	name := streak.Name()
 	old := d.Crashes.Get(name)
 	if streak.Count+streak.DormantCount <= 0 || !isStillNeeded(d, streak) || r.reviewStreak(d, streak) {
 		streak = nil
 	} else if !streak.IsLoop() && streak.Count >= state.LoopCrashes && outlastsAlertAfter(d, streak) {
-		streak.AlarmID = streak.Last.ID
+		streak.Loop = true
 	}
-	if old == streak || old != nil && streak != nil && *old == *streak {
-		return
-	}
-	d.PutCrashStreak(name, streak)
-	for _, changed := range []*state.CrashStreak{old, streak} {
-		if old.IsLoop() == streak.IsLoop() || !changed.IsLoop() {
-			continue
-		}
-		d.EnqueueAlarms(state.Name(group, changed.AlarmID))
-		// The loop's alarm replaces that of the subscription's orphan.
-		if former := d.Peers.OrphanOwner(group, changed.Subscription); former != nil {
-			d.EnqueueAlarms(former.Name())
-		}
+	if old != streak && (old == nil || streak == nil || *old != *streak) {
+		d.PutCrashStreak(name, streak)
 	}
 }
 
@@ -206,17 +193,4 @@ func outlastsAlertAfter(d *state.Draft, streak *state.CrashStreak) bool {
 	}
 	return streak.Subscription != state.AnyWork && len(workersOf(d, streak)) == 0 &&
 		reachedOrSchedule(d, streak, model.Later(streak.Last.EndedAt.Add(alertAfter), d.QuietUntil))
-}
-
-// findCrashLoops adds the crash loops that are reported under the alarm's instance id. The peer with that id may no
-// longer exist.
-func (a *alarmBuilder) findCrashLoops() {
-	for streak := range a.d.Crashes.LoopsWithAlarmID(a.Group, a.InstanceID) {
-		if streak.Subscription == state.AnyWork {
-			a.Unnamed = true
-			a.raise(streak.Since)
-		} else if a.d.Jobs.Of(a.Group, streak.Subscription) == nil {
-			a.raise(streak.Since, streak.Subscription)
-		}
-	}
 }

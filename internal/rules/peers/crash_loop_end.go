@@ -17,9 +17,9 @@ import (
 // The streak is then dormant, and continues at once if that version crashes again.
 
 const (
-	// longestPause is the longest wait for a crashed version's next start. It is also how long a dormant streak is
+	// LongestPause is the longest wait for a crashed version's next start. It is also how long a dormant streak is
 	// kept.
-	longestPause = 15 * time.Minute
+	LongestPause = 15 * time.Minute
 	// maxRunners limits the search for a stable worker among those that share a subscription.
 	maxRunners = 200
 	// sampledOfVersion limits the search for a stable worker among the workers of one version.
@@ -67,17 +67,17 @@ func (r Rules) reviewStreak(d *state.Draft, streak *state.CrashStreak) (over boo
 	}
 	// Nobody takes over work that is named after its worker. With dismiss_after, nobody needs to.
 	streak.Covered = streak.Covered || d.Workloads.Of(streak.Group).DismissAfter > 0 &&
-		othersWork(&d.State, streak.Group, streak.Last.Version, time.Time{})
+		d.Peers.OtherAtWork(streak.Group, streak.Last.Version, time.Time{}) != nil
 	if streak.IsOpen() && !present &&
 		(replaced || streak.Covered && reachedOrSchedule(d, streak, r.goneAt(d, streak))) {
 		streak.DormantSince = d.Now.UTC()
 		streak.DormantCount = streak.Count
 		streak.Count = 0
-		streak.AlarmID = ""
+		streak.Loop = false
 	}
 	// A replacement does the work, but says nothing about the crashed version.
 	streak.Covered = streak.Covered || len(workers) == 0 && d.Peers.Serving(streak.Group, streak.Subscription).Len > 0
-	return !streak.IsOpen() && reachedOrSchedule(d, streak, streak.DormantSince.Add(longestPause))
+	return !streak.IsOpen() && reachedOrSchedule(d, streak, streak.DormantSince.Add(LongestPause))
 }
 
 // settleDoubt decides whether a process that has vanished after its first minute has crashed. If only another version
@@ -100,7 +100,7 @@ func settleDoubt(streak *state.CrashStreak, workers []*state.Peer) {
 // goneAt returns the time by which a scheduler would have restarted the crashed version. After a failover, it allows
 // for the workers to reach the new leader.
 func (r Rules) goneAt(d *state.Draft, streak *state.CrashStreak) time.Time {
-	wait := min(2*streak.LongestPause+state.SteadyAfter, longestPause)
+	wait := min(2*streak.LongestPause+state.SteadyAfter, LongestPause)
 	noticedWithin := r.Timeout(d, streak.Group) + state.SteadyAfter
 	return model.Later(streak.Last.EndedAt.Add(max(wait, noticedWithin)), d.QuietUntil)
 }
@@ -143,7 +143,7 @@ func workersOf(d *state.Draft, streak *state.CrashStreak) (workers []*state.Peer
 	if streak.Subscription != state.AnyWork {
 		return ordinaryOwners(&d.State, group, streak.Subscription, maxRunners)
 	}
-	for _, version := range versionsOf(&d.State, group) {
+	for _, version := range d.Peers.VersionsIn(group) {
 		workers = slices.Concat(workers, oldestWorkers(&d.State, group, version),
 			d.Peers.OldestWatched(group, version, true, streak.Last.EndedAt, sampledOfVersion))
 	}

@@ -47,6 +47,7 @@
 //	(none)       open      its peer drains, turns stale, or drops the subscription     orphan.detected
 //	(none)       delayed   its peer turns stale while flapping, or in mass staleness   none
 //	(none)       resolved  its peer leaves, but another healthy peer serves it         none
+//	(none)       resolved  its peer stops a removed name in order: see removed.go      none
 //	delayed      open      the delay ends, or its peer announces a shutdown            orphan.detected
 //	open         (same)    a peer claims it                                            orphan.claimed
 //	open         (same)    the claim expires                                           orphan.detected
@@ -61,7 +62,7 @@
 //	dismissed    an operator dismisses it, dismiss_after passes, or its peer has too many dropped subscriptions
 //	removed      its peer's record is removed
 //	paused       an operator has paused the subscription, and it has no owner
-//	retired      its placement is no longer needed
+//	retired      its placement is no longer needed, or its name was removed from the workload
 //
 // replaced.go has the states of a process whose instance id a new one has taken.
 //

@@ -46,7 +46,7 @@ func addDrops(d *state.Draft, p *state.Peer, subs []string, due time.Time) {
 	p.Drops = slices.DeleteFunc(slices.Clone(p.Drops), func(old state.Drop) bool { return outdated[old.Subscription] })
 	room := remainingRoom(p)
 	for _, sub := range subs {
-		if !d.Peers.Served(p.Group, sub, p.Name()) && room.take(sub) {
+		if !d.Peers.Served(p.Group, sub, p.Name()) && !isRetiring(d, p, sub) && room.take(sub) {
 			p.Drops = append(p.Drops, state.Drop{Subscription: sub, Due: due.UTC()})
 		}
 	}

@@ -67,7 +67,6 @@ func (r Rules) markDeparted(d *state.Draft, p *state.Peer, as model.Status, even
 	} else if escalates && len(open) > 0 {
 		d.Emit(model.EventOrphanEscalated, orphanData(d, p, open))
 	}
-	flagIdleLastOfGroup(d, p)
 }
 
 // reviseEpisode updates the episode of a draining peer. It copies the drain's current deadline, and adds orphans for
@@ -101,6 +100,10 @@ func addOrphans(d *state.Draft, p *state.Peer, subs []string) (found bool) {
 		case d.Peers.Served(p.Group, sub, p.Name()):
 			o.State = model.OrphanResolved
 			o.Resolution = model.ResolvedTakenOver
+			o.ResolvedAt = o.OpenedAt
+		case stopsInOrder(p) && isRetiring(d, p, sub):
+			o.State = model.OrphanResolved
+			o.Resolution = model.ResolvedRetired
 			o.ResolvedAt = o.OpenedAt
 		case isDelayed(d, p):
 			o.State = model.OrphanDelayed
@@ -217,9 +220,10 @@ func recordAbsence(d *state.Draft, p *state.Peer) {
 // subscription again, the orphan is resolved as recovered.
 func (r Rules) makeHealthy(d *state.Draft, p *state.Peer, event model.EventType) {
 	recordAbsence(d, p)
-	enqueueLastOfGroup(d, p.Group)
-	p.LastOfGroup = false
 	from := p.Status
+	if from != model.StatusStale {
+		p.Retiring = nil
+	}
 	p.Serves = servedSubscriptions(p)
 	p.Status = model.StatusHealthy
 	p.Since = d.Now.UTC()

@@ -69,7 +69,6 @@ func (r Rules) ApplyHeartbeat(d *state.Draft, hb *model.Heartbeat, alive bool, s
 	if restarted {
 		endStuck(d, &p, nil)
 		supersede(&p, hb.Incarnation, hb.Timestamp)
-		p.Outages = nil
 		// The old process's crash counts now that it has a successor.
 		queueCrash(d, old, r.endOfStale(d, old), slices.Concat(old.Serves, old.Dropped()))
 		p.StartedAt = d.Now.UTC()
@@ -102,11 +101,11 @@ func (r Rules) ApplyHeartbeat(d *state.Draft, hb *model.Heartbeat, alive bool, s
 		r.dropUnreported(d, old, &p)
 		putPeer(d, &p)
 	case p.Drain == nil:
-		if !restarted {
-			countOutage(d, &p)
-		}
 		r.makeHealthy(d, &p, model.EventPeerRecovered)
 	case seen.Newest && r.shouldRejoin(d, &p, hb, &seen):
+		if p.Incarnation == "" {
+			p.RejoinedAt = d.Now.UTC()
+		}
 		p.UndoneDrain = p.Drain
 		p.Drain = nil
 		p.Overdue = false

@@ -60,6 +60,7 @@ func supersede(p *state.Peer, incarnation string, sent time.Time) {
 	p.Incarnation = incarnation
 	p.RestartStamp = sent
 	p.IDConflict = nil
+	p.Retiring = nil
 	p.Replaced = slices.DeleteFunc(slices.Clone(p.Replaced),
 		func(r state.ReplacedProcess) bool { return r.Incarnation == incarnation })
 }

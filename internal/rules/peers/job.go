@@ -13,7 +13,7 @@ import (
 // A job is a watched subscription whose workers send next_run_within_seconds. Its alarm spans its runs, so that the
 // start of a run, which resolves the orphan of the last, proves nothing.
 //
-//	from         to           when                                                   its alarm is raised
+//	from         to           when                                                   its trouble is due
 //	-----------  -----------  -----------------------------------------------------  ------------------------------
 //	(no record)  running      a heartbeat with the field reports the subscription
 //	any          idle         a run ends in order, or by hand with exit code 0
@@ -166,7 +166,6 @@ func setTrouble(job *state.Job, trouble state.JobTrouble, since time.Time) {
 func clearTrouble(job *state.Job) {
 	job.Trouble = ""
 	job.DownSince = time.Time{}
-	job.AlarmID = ""
 }
 
 // successByHand returns the worker that has just ended a run with exit code 0 but without the field, or nil. An orderly
@@ -221,19 +220,24 @@ func reviewRunningJob(d *state.Draft, job *state.Job) {
 		}
 	}
 	job.StartedAt = cmp.Or(job.StartedAt, oldest, d.Now).UTC()
-	isRetry := (job.Trouble == state.JobFailed || job.Trouble == state.JobLost) && !job.SucceededAt.IsZero() &&
-		!runsByHand(d, job)
-	switch {
-	case !jobWaitsUntil(d, job, job.NextRunBy()):
+	if !jobWaitsUntil(d, job, job.NextRunBy()) {
 		setTrouble(job, state.JobOverran, job.NextRunBy())
-	case !isRetry || job.AlarmID != "" || jobWaitsUntil(d, job, model.Later(jobAlarmAt(d, job), job.DueAfterRest())):
-		return
 	}
-	job.AlarmID = cmp.Or(job.AlarmID, job.Runner)
 }
 
-func jobAlarmAt(d *state.Draft, job *state.Job) time.Time {
-	return job.DownSince.Add(d.Workloads.Of(job.Group).AlertAfter)
+// JobTroubleDue returns when a job's trouble needs a person, or zero if that depends on the run that is going.
+func JobTroubleDue(d *state.Draft, job *state.Job) time.Time {
+	due := job.DownSince.Add(d.Workloads.Of(job.Group).AlertAfter)
+	switch {
+	case job.Trouble == "":
+	case !d.Peers.HasWatchedRunner(job.Group, job.Subscription):
+		return due
+	case job.Trouble == state.JobOverran:
+		return job.DownSince
+	case job.Trouble != state.JobMissed && !job.SucceededAt.IsZero() && !runsByHand(d, job): // a retry
+		return model.Later(due, job.DueAfterRest())
+	}
+	return time.Time{}
 }
 
 func (r Rules) reviewStoppedJob(d *state.Draft, job *state.Job) {
@@ -254,9 +258,6 @@ func (r Rules) reviewStoppedJob(d *state.Draft, job *state.Job) {
 		job.StartedAt = time.Time{}
 		setTrouble(job, cmp.Or(job.Trouble, state.JobMissed), d.Now)
 		r.orphanJob(d, job)
-	}
-	if job.AlarmID == "" && !jobWaitsUntil(d, job, jobAlarmAt(d, job)) {
-		job.AlarmID = job.Runner
 	}
 }
 
@@ -283,28 +284,11 @@ func (r Rules) orphanJob(d *state.Draft, job *state.Job) {
 	}
 }
 
-// storeJob writes a job, or deletes it if job is nil, and queues the alarms that depend on it.
+// storeJob writes a job, or deletes it if job is nil.
 func storeJob(d *state.Draft, name string, job *state.Job) {
 	old := d.Jobs.Get(name)
-	if old == job || old != nil && job != nil && *old == *job {
-		return
+	if old != job && (old == nil || job == nil || *old != *job) {
+		d.PutJob(name, job)
 	}
-	d.PutJob(name, job)
-	group, sub := state.SplitName(name)
-	for _, changed := range []*state.Job{old, job} {
-		if changed != nil && changed.AlarmID != "" {
-			d.EnqueueAlarms(state.Name(group, changed.AlarmID))
-		}
-	}
-	// The job's alarm replaces that of the subscription's orphan.
-	if former := d.Peers.OrphanOwner(group, sub); former != nil && (old == nil || job == nil) {
-		d.EnqueueAlarms(former.Name())
-	}
-}
-
-// findJobs adds the jobs that are reported under the alarm's instance id. The peer with that id may no longer exist.
-func (a *alarmBuilder) findJobs() {
-	for job := range a.d.Jobs.WithAlarmID(a.Group, a.InstanceID) {
-		a.raise(job.DownSince, job.Subscription)
-	}
+	d.EnqueueOutage(name)
 }

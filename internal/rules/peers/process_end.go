@@ -39,7 +39,7 @@ func trackProcessEnd(d *state.Draft, old, p *state.Peer) {
 	updateRuns(d, old, p, &end)
 	if end.How != 0 && end.How != exitKindOf(old) { // a drain causes many writes, but its end must be counted only once
 		queueExitForStreaks(d, old, p, new(end))
-		recordExitInRollout(d, old, p, &end)
+		d.EnqueueExit(state.Exit{Old: old, Next: p, End: &end})
 	}
 }
 
@@ -91,8 +91,8 @@ func processEnd(p *state.Peer, how state.ExitKind, lastHeard, livedUntil time.Ti
 	return state.ProcessEnd{
 		Crash: state.Crash{
 			Process: model.Process{ID: p.ID, Incarnation: p.Incarnation}, Version: p.Version(),
-			OfReplacement: p.IsReplacement(),
-			BeganAt:       p.ProcessStart().UTC(), EndedAt: model.Later(p.ProcessStart(), lastHeard).UTC(),
+			OfReplacement: p.IsReplacement(), SharedID: p.IDConflict != nil && p.IDConflict.Confirmed,
+			BeganAt: p.ProcessStart().UTC(), EndedAt: model.Later(p.ProcessStart(), lastHeard).UTC(),
 		},
 		How: how, Lasted: livedUntil.Sub(p.ProcessStart()),
 	}
@@ -100,22 +100,4 @@ func processEnd(p *state.Peer, how state.ExitKind, lastHeard, livedUntil time.Ti
 
 func isReplaced(old, p *state.Peer) bool {
 	return old != nil && p != nil && old.Incarnation != p.Incarnation && (old.Incarnation != "" || old.Drain != nil)
-}
-
-// returnedProcesses has the processes that are known to have run again later. It corrects apparent crashes in the run
-// history when that is read, because the stored records never change.
-type returnedProcesses map[model.Process]bool
-
-// correct returns a run set, with its end changed from crashed to cut off if the process has come back. Pass a group's
-// sets from newest to oldest.
-func (later returnedProcesses) correct(s *state.State, stored *state.RunSet) state.RunSet {
-	set := *stored
-	if set.IsCrash() && !set.Announced && set.Incarnation != "" {
-		p := s.Peers.LookUp(set.Group, set.ID)
-		if later[set.Process] || p != nil && p.Incarnation == set.Incarnation && !p.TimedOut() {
-			set.End = model.RunCutOff
-		}
-	}
-	later[set.Process] = true
-	return set
 }

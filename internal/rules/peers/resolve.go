@@ -79,6 +79,20 @@ func DismissOrphan(d *state.Draft, name, id, reason string) error {
 	return nil
 }
 
+// ExpireOrphans dismisses those orphans of a peer that the workload's dismiss_after has ended.
+func ExpireOrphans(d *state.Draft, old *state.Peer, hasExpired func(state.OrphanRef) bool) {
+	p := *old
+	if resolve(d, &p, model.ResolvedDismissed, "", func(o *state.Orphan) bool {
+		if hasExpired(old.RefTo(o)) {
+			o.Reason = "the workload's dismiss_after has passed"
+			o.Expired = true
+		}
+		return o.Expired
+	}) {
+		putPeer(d, &p)
+	}
+}
+
 // ReconcileOrphans resolves the orphans that have found a new owner, and those that should no longer run. It looks only
 // at orphans that were marked as dirty.
 func (r Rules) ReconcileOrphans(d *state.Draft) {

@@ -15,14 +15,13 @@ const keptEpisodes, keptOrphans = 1000, 50_000
 // ForgetDeparted deletes a departed peer after the retention time, unless it has an unresolved orphan or was the last
 // of its group. It does so earlier for lack of memory.
 func (r Rules) ForgetDeparted(d *state.Draft) {
-	for p := range state.Consume(d, func() *state.Peer { return d.Peers.OldestRemovable("") }) {
-		if p.LastOfGroup || d.Now.Sub(p.Since) <= r.PeerRetention {
+	for p := range state.Consume(d, func() *state.Peer { return d.OldestRemovable("") }) {
+		if d.Now.Sub(p.Since) <= r.PeerRetention {
 			break
 		}
 		Remove(d, p.Name(), "retention")
 	}
 	for p := range state.Consume(d, func() *state.Peer { return r.peerToEvictForMemory(d) }) {
-		keepAlarmOf(d, p)
 		evictPeer(d, p)
 	}
 }
@@ -48,16 +47,16 @@ func (r Rules) peerToEvictForMemory(d *state.Draft) *state.Peer {
 	var spares []*state.Peer
 	for key := range r.Quotas {
 		if key.Resource == model.ResourceMemory && quota.AtQuota(&d.State, r.Quotas, key) {
-			spares = append(spares, d.Peers.OldestRemovable(key.Group))
+			spares = append(spares, d.OldestRemovable(key.Group))
 		}
 	}
 	use := r.MemoryUse()
 	if use.IsLow() {
 		largest, _ := d.Usage.Largest(model.ResourceEndedPeers)
-		spares = append(spares, d.Peers.OldestRemovable(largest))
+		spares = append(spares, d.OldestRemovable(largest))
 	}
 	for _, p := range spares {
-		if unlessEvictedHeir(p) != nil && d.Now.Sub(p.Since) > minRetention {
+		if p != nil && d.Now.Sub(p.Since) > minRetention {
 			return p
 		}
 	}
@@ -66,9 +65,11 @@ func (r Rules) peerToEvictForMemory(d *state.Draft) *state.Peer {
 	// even if it is the largest.
 	largest, bytes := d.Usage.Largest(model.ResourceMemory)
 	if use.Fill > criticalMemoryFill && int64(bytes) > use.Limit/10 {
+		// The first watched worker stays, so that its orphans keep the group's alarm open.
+		kept := oldestCrashed(d, largest, (*state.Peer).IsWatched)
 		return oldestCrashed(d, largest, func(p *state.Peer) bool {
 			mayBeLate := p.Placement != nil || p.LastSeen.Sub(p.FirstSeen) > r.Timeout(d, p.Group)/2
-			return !mayBeLate || d.Now.Sub(p.Since) > minRetention
+			return p != kept && (!mayBeLate || d.Now.Sub(p.Since) > minRetention)
 		})
 	}
 	return nil
@@ -80,7 +81,7 @@ func oldestCrashed(d *state.Draft, group string, fits func(*state.Peer) bool) *s
 	crashed := func(p *state.Peer) bool { return p.Gone() && !p.Leaving() && p.HasOrphans() }
 	left := 100
 	for _, p := range d.Peers.MostUrgent(group, crashed).From("") {
-		if unlessEvictedHeir(p) != nil && fits(p) {
+		if fits(p) {
 			return p
 		}
 		left--
@@ -95,7 +96,7 @@ func oldestCrashed(d *state.Draft, group string, fits func(*state.Peer) bool) *s
 // It returns ErrLimit if the group gets no room.
 func (r Rules) admit(d *state.Draft, group string) error {
 	if err := quota.AdmitMemory(&d.State, r.Config, group); err != nil {
-		return evictPlacedWorker(d, group, err)
+		return evictCrashedWorker(d, group, err)
 	}
 	key := model.UsageKey{Group: group, Resource: model.ResourcePeers}
 	limit := quota.Limit{Resource: key.Resource, Most: r.MaxPeers, Setting: "--max-peers"}
@@ -103,31 +104,31 @@ func (r Rules) admit(d *state.Draft, group string) error {
 	groupFull := d.Peers.CountIn(group) >= cmp.Or(most, r.MaxPeersPerGroup)
 	var spare *state.Peer
 	if groupFull {
-		spare = d.Peers.OldestRemovable(group)
+		spare = d.OldestRemovable(group)
 	} else if limit.Full(&d.State) {
 		largest, _ := d.Usage.Largest(model.ResourceEndedPeers)
-		spare = unlessEvictedHeir(d.Peers.OldestRemovable(largest))
+		spare = d.OldestRemovable(largest)
 	}
 	refusal := limit.Admit(&d.State, r.Quotas, group, 1)
 	if groupFull && !hasQuota {
 		refusal = quota.Refuse(&d.State, key, "--max-peers-per-group is %d", r.MaxPeersPerGroup)
 	}
 	if spare == nil && refusal != nil {
-		return evictPlacedWorker(d, group, refusal)
+		return evictCrashedWorker(d, group, refusal)
 	}
 	if spare != nil {
-		if spare.Group != group { // in its own group, the new worker ends the alarm about the last one
-			keepAlarmOf(d, spare)
-		}
 		evictPeer(d, spare)
 	}
 	return nil
 }
 
-// evictPlacedWorker makes room by removing a departed placed worker that has orphans, and otherwise returns the given
-// error. Those orphans could only be resolved by a new worker, and placement does not need them.
-func evictPlacedWorker(d *state.Draft, group string, refusal error) error {
-	spare := oldestCrashed(d, group, func(p *state.Peer) bool { return p.Placement != nil })
+// evictCrashedWorker makes room by removing a departed worker whose orphans only wait for a new worker, and otherwise
+// returns the given error. Placement does not need such orphans, and dismiss_after would end them.
+func evictCrashedWorker(d *state.Draft, group string, refusal error) error {
+	after := d.Workloads.Of(group).DismissAfter
+	spare := oldestCrashed(d, group, func(p *state.Peer) bool {
+		return p.Placement != nil || after > 0 && d.Now.Sub(p.Since) >= after
+	})
 	if spare == nil {
 		return refusal
 	}

@@ -121,6 +121,10 @@ func endOfDrain(d *state.Draft, old, p *state.Peer) time.Time {
 	return lastNamed
 }
 
+// longestRecreate is the longest gap between the old version's drain and the new version's start that counts as one
+// rollout. Otherwise a group that was scaled to zero overnight would have a rollout of many hours.
+const longestRecreate = time.Hour
+
 // firstDrainOf returns the earliest drain of another version that has left one of the subscriptions that p starts. It
 // returns zero if there is none.
 func firstDrainOf(d *state.Draft, p *state.Peer, started []string) (first time.Time) {
@@ -135,7 +139,7 @@ func firstDrainOf(d *state.Draft, p *state.Peer, started []string) (first time.T
 		if a := o.Absence(); a != nil {
 			leftAt = a.LeftAt
 		}
-		drained := originalCause(o) == model.StatusDraining || originalCause(o) == model.StatusTerminated
+		drained := o.OriginalCause() == model.StatusDraining || o.OriginalCause() == model.StatusTerminated
 		if drained && o.Resolution != model.ResolvedTakenOver && d.Now.Sub(leftAt) <= longestRecreate {
 			first = model.Earlier(cmp.Or(first, leftAt), leftAt)
 		}

@@ -39,7 +39,7 @@ func EarlierStallLasts(s *state.Stall, w model.Work, young bool) bool {
 }
 
 func isRunExpected(x *state.Placement) bool {
-	return x != nil && !x.Retired && x.Pause == nil && !x.Unserved
+	return x != nil && !x.Retired && x.Pause == nil && !x.IsUnserved()
 }
 
 // EndLingeringStall ends a stall from an earlier run if no further run is expected, because then nothing else would end

@@ -36,7 +36,11 @@ func placementOf(d *state.Draft, group, sub string) *state.Placement {
 	if x := d.Placements.Get(state.Name(group, sub)); x != nil || !d.Wanted(group, sub) {
 		return x
 	}
-	return newPlacement(d, group, sub)
+	x := newPlacement(d, group, sub)
+	x.AwaitsDeploy = d.Workloads.Declares(group, sub) && !d.AnyOffer(group, sub) &&
+		d.Peers.CountWithStatus(group, model.StatusHealthy) > 0 &&
+		len(d.Runs.Of(group, sub)) == 0 && len(d.WatchedSetsOf(group, sub)) == 0
+	return x
 }
 
 func newPlacement(d *state.Draft, group, sub string) *state.Placement {
@@ -73,10 +77,10 @@ func (o *placementUpdate) reconcile(events *eventBatch, badRuns *failureBatch) {
 	case o.Pause != nil:
 		o.Next = ""
 		d.EnqueueOrphans(o.Group, o.Subscription)
-	case o.wanted, o.Crashed && o.isOrphaned():
+	case o.wanted, (o.Crashed || o.awaitsAnyWorker()) && o.isOrphaned():
 		o.place()
 	default:
-		o.retire(events)
+		o.retire()
 		if !o.Retired {
 			d.PutPlacement(name, nil)
 			return
@@ -85,7 +89,7 @@ func (o *placementUpdate) reconcile(events *eventBatch, badRuns *failureBatch) {
 	o.reportBadRuns(d.EndedRuns()[knownRuns:], badRuns)
 	o.checkPin()
 	o.waitsUntil(o.Expire(d.Now), housekeeping)
-	o.updateAlarm(events)
+	o.updateDowntime()
 	o.updatePostponedStall()
 	if !reflect.DeepEqual(o.Placement, d.Placements.Get(name)) {
 		d.PutPlacement(name, o.Placement)
@@ -98,9 +102,15 @@ func (o *placementUpdate) key() model.SubscriptionKey {
 
 func (o *placementUpdate) peer(id string) *state.Peer { return o.d.Peers.Get(state.Name(o.Group, id)) }
 
+// awaitsAnyWorker reports whether nobody offers the subscription only because the group has no worker. That is no sign
+// that it should end, because a deploy may have stopped the old workers and failed to start the new ones.
+func (o *placementUpdate) awaitsAnyWorker() bool {
+	return !o.OfMember && !o.workload.ScalesToZero() && o.d.Peers.CountWithStatus(o.Group, model.StatusHealthy) == 0
+}
+
 // retire prepares the deletion of a subscription that has no owner and should no longer run. If the record is still
 // needed, as to resolve its orphans, it is kept for now, and marked as Retired.
-func (o *placementUpdate) retire(events *eventBatch) {
+func (o *placementUpdate) retire() {
 	o.Next = ""
 	// A peer that picks its own subscriptions could still claim this subscription. So leave the orphans unresolved if
 	// the group has such peers.
@@ -111,7 +121,6 @@ func (o *placementUpdate) retire(events *eventBatch) {
 	if o.OfMember && len(o.d.Peers.Runners(o.Group, o.Subscription, 1)) > 0 {
 		o.Retired = true
 	}
-	o.endAlarm(events, "retired")
 }
 
 // checkOwner applies the transitions of a subscription that has an owner.

@@ -320,7 +320,7 @@ func IsExcused(s *state.State, x *state.Placement, r *state.Rollout) bool {
 		return false
 	}
 	// Work that was down before the rollout, such as for lack of room, must not keep it from completing.
-	downBefore := r != nil && x.Unserved && x.Streak == 0 && x.DownSince.Before(r.BeganAt)
+	downBefore := r != nil && x.IsUnserved() && x.Streak == 0 && x.DownSince.Before(r.BeganAt)
 	return downBefore || x.Condition() == state.Served || !s.Wanted(x.Group, x.Subscription)
 }
 

@@ -104,6 +104,7 @@ func checkRecords(t *testing.T, release program.Release) {
 	encode(t, current, "secret/rollout", s.Rollouts.All())
 	encode(t, current, "secret/former", s.FormerValues.All())
 	encode(t, current, "secret/earlier", s.EarlierFormerValues.All())
+	encode(t, current, "secret/outage", s.Outages.All())
 	encode(t, current, "secret/crashes", s.Crashes.All())
 	encode(t, current, "secret/watched-runs", s.WatchedRuns.All())
 	encode(t, current, "secret/watched-rollout", s.WatchedRollouts.All())

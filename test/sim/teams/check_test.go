@@ -38,6 +38,7 @@ func (d *day) check() {
 		}
 	}
 	d.checkStatements()
+	d.checkCounts()
 	for _, loop := range d.crashLoops {
 		d.checkCrashLoop(loop)
 	}
@@ -101,9 +102,13 @@ func (d *day) findLackOfAnySign(o *outage) string {
 
 // findFalseEnd ignores an outage's last moments, because its workers return one by one.
 func (d *day) findFalseEnd(o *outage) string {
+	known := o.due
+	if o.repeats == 0 && !o.ofJob && !o.ofStaff && !o.besideOthers && len(d.disturbancesOf(o)) == 0 {
+		known = o.due.Add(onTime/3 - d.AlertAfter) // coordsvc knows of the stop before its alarm is due
+	}
 	for _, m := range d.receivers.all() {
 		ends := !m.fires() && saysWorkIsDown(m.alarm()) && !d.receivers.knowsWorkIsDown(m.at)
-		if ends && (period{o.due, o.to.Add(-onTime)}).contains(m.at) {
+		if ends && (period{known, o.to.Add(-onTime)}).contains(m.at) {
 			return fmt.Sprintf("false end: %s is down from %s to %s, but at %s the chat says %q",
 				o.what, d.clock(o.from), d.clock(o.to), d.clock(m.at), m.Text)
 		}

@@ -65,6 +65,7 @@ func playDay(t *testing.T, seed uint64, census *census) {
 	}
 	d.job.stop()
 	d.checkAutomation()
+	d.checkOneAlarmEach()
 	d.replacements = d.asWorkers(d.replacementRuns())
 	for _, x := range d.automation.dismissals {
 		d.unwanted = append(d.unwanted, period{x.at, x.at.Add(1)})
@@ -139,6 +140,7 @@ func newDay(t *testing.T, seed uint64) *day {
 	drawRareHabits(dice{rand.New(rand.NewPCG(seed, 2))}, &d.team)
 	drawAutomation(d.automation.dice, &d.team)
 	drawNeeds(dice{rand.New(rand.NewPCG(seed, 3))}, &d.team)
+	drawSideJob(dice{rand.New(rand.NewPCG(seed, 5))}, &d.team)
 	drawNeighbours(dice{rand.New(rand.NewPCG(seed, 4))}, &d.team)
 	return d
 }
@@ -167,6 +169,9 @@ func (d *day) begin() {
 		d.startCron()
 	} else {
 		d.fillSlots()
+	}
+	if d.SideJob {
+		d.running.Go(func() { d.runSideJob(t.Context()) })
 	}
 	d.startNeighbours()
 	time.Sleep(20 * time.Second)
@@ -264,6 +269,10 @@ func (d *day) play(a action, s surrounding) {
 	if !a.clean {
 		d.loseNeighboursNode(e.surrounding)
 	}
+	if d.SideJob && a.loops {
+		d.job.setFate(fails)
+		time.Sleep(sideJobPeriod + d.AlertAfter)
+	}
 	a.play(d)
 	switch {
 	case a.clean:
@@ -283,8 +292,10 @@ func (d *day) play(a action, s surrounding) {
 		d.endScaledDown()
 	}
 	time.Sleep(d.longestDelay() + 2*onTime)
-	if a.declares {
-		d.operate(d.declaring(d.Declared))
+	if a.declares && !d.Declared {
+		d.operate(d.declaring(false))
+		d.roll() // the processes that had the removed names would end them quietly
+		time.Sleep(d.longestDelay() + 2*onTime)
 	}
 	d.endNeighboursEpisode(&e)
 	e.to = time.Now()
@@ -293,12 +304,9 @@ func (d *day) play(a action, s surrounding) {
 	d.tidyUp()
 }
 
-// evictedWorkers is the record that keeps the alarm of the departed workers for which there was no memory.
-const evictedWorkers = "(workers forgotten for lack of room)"
-
 // tidyUp lets a person forget the workers that will not return. Every alarm must then end.
 func (d *day) tidyUp() {
-	gone := map[string]bool{evictedWorkers: true}
+	gone := map[string]bool{}
 	for _, w := range d.workers {
 		gone[w.id] = w.hasEnded()
 	}

@@ -130,6 +130,19 @@ func (d *day) runJob(ctx context.Context, n int, length time.Duration) {
 	})
 }
 
+const sideJobPeriod = 2 * time.Minute
+
+// runSideJob reports a short run in each period. It fails while a bad version is deployed, and must not hide that.
+func (d *day) runSideJob(ctx context.Context) {
+	for n := 0; ctx.Err() == nil; n++ {
+		d.reportRun(ctx, &model.Heartbeat{
+			InstanceID: "cron", Incarnation: fmt.Sprint("run-", n), Subscriptions: []string{"backup"},
+			NextRunWithin: 24 * time.Hour,
+		}, d.job.currentFate() != fails)
+		elector.Sleep(ctx, sideJobPeriod)
+	}
+}
+
 func (d *day) beatForJob(ctx context.Context, hb model.Heartbeat) {
 	for ; ctx.Err() == nil; elector.Sleep(ctx, d.Timeout/3) {
 		_ = d.service.request(ctx, false, func(ctx context.Context, r *replica) error { // the next one may arrive

@@ -158,11 +158,6 @@ func (d *day) endNeighboursEpisode(e *episode) {
 	d.receivers.room.clear()
 	d.logf("the neighbours' node is back")
 	d.neighbours.isLost.Store(false)
-	if e.surrounding.name == fullMemory {
-		for _, name := range d.neighbours.groups {
-			d.forget(model.PeerKey{Group: name, InstanceID: evictedWorkers})
-		}
-	}
 	time.Sleep(d.neighboursTimeout()/3 + onTime)
 	d.checkRoom("one end, on time", func(bodies []string) bool { return len(bodies) == 1 && isEnd(bodies[0]) })
 }

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/rules/peers"
+	"github.com/coordsvc/coordsvc/internal/rules/deploys"
 )
 
 // outage is a period in which some work that the team wanted did not run.
@@ -59,7 +59,7 @@ func (d *day) dutiesFor(o outage) (duties []outage) {
 		short := o
 		short.ofStaff = true
 		if d.Version { // a rollout may have moved last when the outage began
-			short.due = short.due.Add(peers.OnHoldAfter)
+			short.due = short.due.Add(deploys.OnHoldAfter)
 		}
 		duties = append(duties, short)
 	}

@@ -74,3 +74,59 @@ func (d *day) keepFreezing() {
 	d.expectAlarm("work that keeps freezing", frozen, from, due)
 	d.repeated[len(d.repeated)-1].freezes = true
 }
+
+// keepStopping draws how long work runs and rests independently of whether its workers exit in order or drop it.
+func (d *day) keepStopping() {
+	stopping, drops := d.failing(), d.dice.chance(50)
+	run := d.Boot + d.Timeout/3 + d.dice.seconds(1, 15)
+	rest := d.dice.seconds(5, int((d.AlertAfter + d.Timeout).Seconds()))
+	// coordsvc sees a shorter stop and a longer run, unless a final notification tells it of the stop.
+	unseen := d.Timeout * 4 / 3
+	switch {
+	case drops:
+	case d.Finishes:
+		unseen = 5 * time.Second
+	case d.Announces:
+		unseen += d.DrainTimeout
+	}
+	down := rest - unseen
+	cycle := func(times int) {
+		for range times {
+			d.logf("%d workers stop for %v, and run for %v; they drop the work: %t", len(stopping), rest, run, drops)
+			if drops {
+				together(stopping, func(w *worker) { w.dropFor(rest) })
+			} else {
+				together(stopping, (*worker).terminate)
+				time.Sleep(rest)
+				for i, w := range stopping {
+					stopping[i] = d.launch(w.slot, d.Boot)
+				}
+			}
+			time.Sleep(run)
+		}
+	}
+	addsUp := down >= 5*time.Second && d.Naming != namesOfPods &&
+		(drops || d.DismissAfter == 0 && down > run+unseen && run+unseen < 50*time.Second)
+	if !addsUp {
+		cycle(4)
+		return
+	}
+	from := time.Now()
+	cycle(max(model.FlappingSwings, int(d.AlertAfter/down)+1))
+	due := time.Now()
+	cycle(3)
+	d.expectAlarm("work that keeps stopping", stopping, from, due)
+	d.repeated[len(d.repeated)-1].freezes = true
+}
+
+// dropFor lets a worker send heartbeats without its work for a while.
+func (w *worker) dropFor(rest time.Duration) {
+	set := func(drops bool) {
+		w.mu.Lock()
+		defer w.mu.Unlock()
+		w.standsBy = drops
+	}
+	set(true)
+	time.Sleep(rest)
+	set(false)
+}

@@ -42,6 +42,7 @@ func actions() []action {
 		{name: "crashes and restarts", quick: true, play: (*day).crashRepeatedly},
 		{name: "crashes after long runs", quick: true, repeats: true, play: (*day).crashAfterLongRuns},
 		{name: "workers that freeze", quick: true, repeats: true, play: (*day).keepFreezing},
+		{name: "work that keeps stopping", quick: true, repeats: true, play: (*day).keepStopping},
 	}
 }
 
@@ -186,8 +187,8 @@ func (d *day) crashRepeatedly() {
 
 // repair replaces every worker that does not work.
 func (d *day) repair() {
+	d.job.setFate(succeeds)
 	if d.Period > 0 {
-		d.job.setFate(succeeds)
 		return
 	}
 	idle := slices.DeleteFunc(d.inSlots(),

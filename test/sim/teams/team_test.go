@@ -54,6 +54,8 @@ type team struct {
 	ScalesToZero, NeedsAll bool
 	// Period is set if the team runs a job instead of lasting workers.
 	Period time.Duration
+	// SideJob is true if a job runs beside the lasting workers.
+	SideJob bool
 
 	Automation automationHabits
 	// NarrowPager adds a pager beside the chat, which takes only one kind of alarm.
@@ -125,6 +127,11 @@ func drawNeeds(d dice, t *team) {
 		t.NeedsAll, t.Version = false, false
 		t.Automation = automationHabits{}
 	}
+}
+
+// drawSideJob leaves out the teams that count their group's workers or work, because an idle job counts too.
+func drawSideJob(d dice, t *team) {
+	t.SideJob = t.Period == 0 && t.DismissAfter == 0 && !t.NeedsAll && !t.Automation.On && d.chance(50)
 }
 
 func (t *team) hasLongTimeout() bool { return t.Timeout > model.LongTimeout }

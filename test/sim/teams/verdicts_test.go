@@ -118,7 +118,7 @@ func (d *day) checkCrashLoop(loop crashLoop) {
 		failing := deploy{loop.version, period{loop.due.Add(onTime), loop.to}}
 		complaint = d.findOtherVerdict(failing, model.VerdictFailing)
 	}
-	d.checkOutage(loop.outage, complaint)
+	d.checkOutage(loop.outage, cmp.Or(complaint, d.findUnnamedVersion(&loop)))
 }
 
 // checkBadDeploys demands that a verdict changes only on evidence, and that a repaired version can still complete.
@@ -128,7 +128,7 @@ func (d *day) checkBadDeploys(e *episode) {
 	}
 	for _, bad := range d.badDeploys {
 		if complaint := d.findUnfoundedVerdict(bad, e.surrounding.well); e.contains(bad.from) && complaint != "" {
-			d.excuseEpisode(e, complaint)
+			d.t.Error(complaint)
 		}
 	}
 	for _, repaired := range d.repairedTags {

@@ -1,4 +1,4 @@
-package peers
+package deploys
 
 import (
 	"cmp"
@@ -9,11 +9,12 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/failures"
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/rules/peers"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// A rollout of watched workers is recorded only to inform people. It controls nothing, and raises no alarm. This file
-// keeps the record's facts, and verdict.go judges them. No timeout ends a rollout while its version has a worker.
+// This file keeps a rollout's facts, and verdict.go judges them. No timeout ends a rollout while its version has a
+// worker.
 //
 //	when                                                                      the rollout
 //	------------------------------------------------------------------------  -----------------------------------
@@ -35,13 +36,8 @@ const (
 	// givenUpAfter is how long a version may have no worker before its rollout is abandoned. It is twice the longest
 	// delay of Kubernetes before it restarts a container.
 	givenUpAfter = 10 * time.Minute
-	// longestRecreate is the longest gap between the old version's drain and the new version's start that counts as one
-	// rollout. Otherwise a group that was scaled to zero overnight would have a rollout of many hours.
-	longestRecreate = time.Hour
 	// judgeEvery is how often the current rollouts are judged, because an unchanged heartbeat can complete one.
 	judgeEvery = time.Second
-	// maxVersions limits the versions that are tracked for a group, in case the version label differs for each worker.
-	maxVersions = 50
 )
 
 // UpdateRollouts begins, updates and ends the rollouts of watched groups.
@@ -60,18 +56,8 @@ func (r Rules) UpdateRollouts(d *state.Draft) {
 	}
 }
 
-func versionsOf(s *state.State, group string) (versions []string) {
-	for version := range s.Peers.WatchedVersions(group) {
-		versions = append(versions, version)
-		if len(versions) == maxVersions {
-			break
-		}
-	}
-	return versions
-}
-
 func (r Rules) updateRollout(d *state.Draft, group string) {
-	versions := versionsOf(&d.State, group)
+	versions := d.Peers.VersionsIn(group)
 	changes := d.TakeRunChanges(group)
 	beginRollout(d, group, d.SwapWatchedVersions(group, versions), versions, changes)
 	old := d.WatchedRollouts.Current(group)
@@ -99,7 +85,7 @@ func (r Rules) updateRollout(d *state.Draft, group string) {
 // beginRollout begins or reopens a rollout if a version has appeared. before and versions are the group's versions
 // before and after the changes.
 func beginRollout(d *state.Draft, group string, before, versions []string, changes []state.RunChange) {
-	if d.Peers.Workers(group) > 0 || len(before) == maxVersions {
+	if d.Peers.Workers(group) > 0 || len(before) == state.MaxVersions {
 		return
 	}
 	last := d.WatchedRollouts.Newest(group)
@@ -212,7 +198,7 @@ func earlierAttempt(s *state.State, r *state.Rollout) *state.Rollout {
 	}
 	// A rollout that was given up ends when its last worker was lost, but its streak waits for longer.
 	streak := s.Crashes.WorstOnVersion(r.Group, r.Version)
-	if r.BeganAt.Sub(before.EndedAt) < longestPause || streak != nil && streak.Since.Before(r.BeganAt) {
+	if r.BeganAt.Sub(before.EndedAt) < peers.LongestPause || streak != nil && streak.Since.Before(r.BeganAt) {
 		return before
 	}
 	return nil
@@ -237,9 +223,19 @@ func reopenRollout(d *state.Draft, ended *state.Rollout, movedAt time.Time) *sta
 	return again
 }
 
-// recordExitInRollout adds a crash to the log of the group's rollout, or withdraws it if the process has come back. p
+// RecordExits writes the ends of processes into the logs of their groups' rollouts.
+func RecordExits(d *state.Draft) {
+	for exit := range d.Exits() {
+		recordExit(d, exit.Old, exit.Next, exit.End)
+		if d.Full() {
+			return
+		}
+	}
+}
+
+// recordExit adds a crash to the log of the group's rollout, or withdraws it if the process has come back. p
 // is the record that follows old.
-func recordExitInRollout(d *state.Draft, old, p *state.Peer, end *state.ProcessEnd) {
+func recordExit(d *state.Draft, old, p *state.Peer, end *state.ProcessEnd) {
 	r := d.NewestRollout(old.Group)
 	if old.Transient || old.IsReplacement() || !r.OnNewVersion(old) {
 		return

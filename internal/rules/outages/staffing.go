@@ -1,4 +1,4 @@
-package peers
+package outages
 
 import (
 	"cmp"
@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/rules/deploys"
 	"github.com/coordsvc/coordsvc/internal/rules/notify"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
@@ -73,7 +74,7 @@ func understaffedAt(d *state.Draft, short *state.Staffing) time.Time {
 	since := model.Later(short.ShortSince, short.RestartedAt)
 	due := model.Later(since.Add(d.Workloads.Of(short.Group).AlertAfter), d.QuietUntil)
 	if r := d.CurrentRollout(short.Group); r != nil {
-		due = model.Later(due, r.MovedAt.Add(OnHoldAfter))
+		due = model.Later(due, r.MovedAt.Add(deploys.OnHoldAfter))
 	}
 	return due
 }

@@ -1,4 +1,4 @@
-package peers
+package deploys
 
 import (
 	"cmp"
@@ -29,6 +29,8 @@ import (
 const (
 	// OnHoldAfter is how long a rollout must have made no progress to count as on hold.
 	OnHoldAfter = 2 * time.Minute
+	// sampledOfVersion limits the search among the workers of one version.
+	sampledOfVersion = 5
 	// parkedAfter is how long a rollout must be on hold before it leaves the overview and the page's headline.
 	parkedAfter = time.Hour
 )
@@ -169,20 +171,6 @@ func (j *rolloutJudge) hasWorkers() bool {
 	return j.s.Peers.CountWatched(j.Group, j.Version) > 0 || j.s.Peers.CountRunsOn(j.Group, j.Version) > 0
 }
 
-// othersWork reports whether a version other than the given one has a worker that has begun to work since a time.
-func othersWork(s *state.State, group, version string, since time.Time) bool {
-	return otherAtWork(s, group, version, since) != nil
-}
-
-func otherAtWork(s *state.State, group, version string, since time.Time) *state.Peer {
-	for _, other := range versionsOf(s, group) {
-		if workers := s.Peers.OldestWatched(group, other, true, since, 1); other != version && workers != nil {
-			return workers[0]
-		}
-	}
-	return nil
-}
-
 // allWorkRuns reports whether every subscription has an ordinary worker.
 func (j *rolloutJudge) allWorkRuns() bool {
 	return j.s.Tally(j.Group).Missing() == 0 && j.s.Peers.AnyReplacement(j.Group) == nil
@@ -199,11 +187,11 @@ func (j *rolloutJudge) isRolledBack() bool {
 	if (j.streak.IsOpen() || !j.FailingSince.IsZero()) && !waitedInVain {
 		since = model.Later(j.BeganAt, j.ReturnedAt)
 	}
-	return !j.hasWorkers() && j.allWorkRuns() && othersWork(j.s, j.Group, j.Version, since)
+	return !j.hasWorkers() && j.allWorkRuns() && j.s.Peers.OtherAtWork(j.Group, j.Version, since) != nil
 }
 
 func (j *rolloutJudge) describeRollback() string {
-	successor := otherAtWork(j.s, j.Group, j.Version, time.Time{}).Version()
+	successor := j.s.Peers.OtherAtWork(j.Group, j.Version, time.Time{}).Version()
 	return j.Version + " no longer runs, and " + cmp.Or(successor, "another version") + " has its work"
 }
 
@@ -234,7 +222,7 @@ func (j *rolloutJudge) hasEndedInOrder() bool {
 // its second run without a crash counts instead.
 func (j *rolloutJudge) isComplete() bool {
 	if j.heard == nil || !j.FailingSince.IsZero() || j.streak.IsLoop() ||
-		othersWork(j.s, j.Group, j.Version, time.Time{}) {
+		j.s.Peers.OtherAtWork(j.Group, j.Version, time.Time{}) != nil {
 		return false
 	}
 	if j.allWorkRuns() && (j.hasEndedInOrder() || j.runsAgain && j.crashedAt.IsZero() && !j.s.MayRest(j.Group)) {
@@ -259,7 +247,7 @@ func (j *rolloutJudge) describeProgress() string {
 	if p := j.s.Peers.AnyReplacement(j.Group); p != nil {
 		text += ", while the replacement " + p.ID + " still has work"
 	}
-	hasOthers := othersWork(j.s, j.Group, j.Version, time.Time{})
+	hasOthers := j.s.Peers.OtherAtWork(j.Group, j.Version, time.Time{}) != nil
 	switch missing := j.s.Tally(j.Group).Missing(); {
 	case missing == 1:
 		return text + ", and 1 subscription without a worker"

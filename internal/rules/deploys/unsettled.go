@@ -1,4 +1,4 @@
-package peers
+package deploys
 
 import (
 	"fmt"
@@ -45,7 +45,7 @@ func findObstacle(s *state.State, group, version string, now time.Time) string {
 	}
 	unresolved := func(o state.OrphanRef) bool { return o.State != model.OrphanResolved }
 	for _, o := range s.OldestOrphans(group, unresolved).First(1) {
-		return fmt.Sprintf("a new owner of %s, which %s has left (%s)", o.Subscription, o.InstanceID, originalCause(o))
+		return fmt.Sprintf("a new owner of %s, which %s has left (%s)", o.Subscription, o.InstanceID, o.OriginalCause())
 	}
 	if p := s.Peers.AnyReplacement(group); p != nil {
 		return "a worker that takes over from the replacement " + p.ID +
@@ -86,13 +86,4 @@ func replacesWorkersWithoutWork(s *state.State, group, version string) bool {
 	}
 	r := s.WatchedRollouts.Newest(group)
 	return r != nil && r.Version == version
-}
-
-// originalCause returns the cause that an orphan had when it was created. The current cause changes to "dropped" if the
-// peer returns without the subscription.
-func originalCause(o state.OrphanRef) model.Status {
-	if a := o.Absence(); a != nil {
-		return a.Status
-	}
-	return o.Episode.CauseOf(o.Orphan)
 }

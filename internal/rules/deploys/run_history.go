@@ -1,4 +1,4 @@
-package peers
+package deploys
 
 import (
 	"cmp"
@@ -155,4 +155,22 @@ func longestGapBetween(runs []state.Run, since, now time.Time) (longest time.Dur
 		stopped = model.Later(stopped, cmp.Or(run.EndedAt, now))
 	}
 	return longest, stopped
+}
+
+// returnedProcesses has the processes that are known to have run again later. It corrects apparent crashes in the run
+// history when that is read, because the stored records never change.
+type returnedProcesses map[model.Process]bool
+
+// correct returns a run set, with its end changed from crashed to cut off if the process has come back. Pass a group's
+// sets from newest to oldest.
+func (later returnedProcesses) correct(s *state.State, stored *state.RunSet) state.RunSet {
+	set := *stored
+	if set.IsCrash() && !set.Announced && set.Incarnation != "" {
+		p := s.Peers.LookUp(set.Group, set.ID)
+		if later[set.Process] || p != nil && p.Incarnation == set.Incarnation && !p.TimedOut() {
+			set.End = model.RunCutOff
+		}
+	}
+	later[set.Process] = true
+	return set
 }

@@ -1,0 +1,93 @@
+package health
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/rules/outages"
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+// outageWords says how people are told of one cause of an outage.
+type outageWords struct {
+	cause state.OutageCause
+	// describe sets the cause and the advice for some outages, the oldest first.
+	describe func(t *Problem, s *state.State, now time.Time, some []*state.Outage)
+}
+
+func outageCauses() []outageWords {
+	return []outageWords{
+		{state.NoWorker, (*Problem).describeMissingWorkers},
+		{state.CrashLoop, (*Problem).describeCrashLoop},
+		{state.SharedID, (*Problem).describeSharedID},
+		{state.KeepsStopping, (*Problem).describeStops},
+		{state.JobInTrouble, (*Problem).describeJobs},
+		{state.LastWorkerLost, (*Problem).describeLastWorker},
+	}
+}
+
+// describeOutages gives each cause of a group's outages its own part.
+func (t *Problem) describeOutages(s *state.State, now time.Time, group string) {
+	var states, causes, advice []string
+	ofGroup := s.Outages.Of(group, state.AnyWork)
+	for _, words := range outageCauses() {
+		all := s.Outages.WithCause(group, t.Event, words.cause)
+		some := all.First(maxSampled)
+		part := Problem{Event: t.Event, Count: all.Len, Outage: words.cause, Advice: t.Advice}
+		switch {
+		case all.Len > 0:
+			states = append(states, words.cause.Words())
+			part.What = countWithVerb(all.Len, "subscription") + " " + words.cause.Words()
+		case ofGroup.Raised() && ofGroup.Event == t.Event && ofGroup.Cause == words.cause:
+			some = []*state.Outage{ofGroup}
+		default:
+			continue
+		}
+		part.Since = some[0].Since
+		words.describe(&part, s, now, some)
+		if part.Rollout == 0 && t.Rollout == 0 && words.cause != state.JobInTrouble && words.cause != state.SharedID {
+			part.describeBadRollout(s, now, group)
+		}
+		t.Parts = append(t.Parts, part)
+		causes, advice = append(causes, part.Cause), append(advice, part.Advice)
+		t.Rollout = cmp.Or(t.Rollout, part.Rollout)
+		t.NoticedSlowly = t.NoticedSlowly || part.NoticedSlowly
+	}
+	t.What = t.Parts[0].What
+	if len(states) > 1 {
+		t.What = countWithVerb(t.Count, "subscription") + " " + strings.Join(states, " or ")
+	}
+	t.Cause = strings.Join(causes, "; ")
+	t.Advice = strings.TrimSpace(strings.Join(slices.Compact(advice), " "))
+}
+
+func (t *Problem) describeStops(_ *state.State, now time.Time, some []*state.Outage) {
+	o := some[0]
+	t.Cause = shortName(o.Subscription) + " " + outages.DescribeStops(o, now) + ", last on " + shortName(o.Worker)
+	t.Advice = "Read the log of " + shortName(o.Worker) + ", and look for long pauses or a bad network there. " +
+		"The alarm ends when the work has run for ten minutes."
+	if o.InOrder {
+		t.Advice = "Find out why " + shortName(o.Worker) + " keeps exiting. If it is a job, give its agent " +
+			"`--next-run-within`. The alarm ends when the work has run for a minute."
+	}
+}
+
+func (t *Problem) describeSharedID(_ *state.State, _ time.Time, some []*state.Outage) {
+	t.What = cmp.Or(t.What, "its workers keep stopping")
+	t.Cause = "two processes keep taking the id " + shortName(some[0].Worker) + " from each other"
+	t.Advice = "Give each worker its own instance id."
+}
+
+func (t *Problem) describeLastWorker(s *state.State, _ time.Time, some []*state.Outage) {
+	ending := model.Crashed
+	if p := s.Peers.LookUp(some[0].Group, some[0].Worker); p != nil && p.TimedOut() {
+		ending = model.Stale
+	}
+	t.Worker = some[0].Worker
+	t.What = "its last worker " + ending.Verb()
+	t.Cause = "no worker has followed " + shortName(t.Worker)
+	t.Advice = "Start a worker. If the group is no longer needed, forget that worker on the dashboard."
+}

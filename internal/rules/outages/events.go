@@ -1,0 +1,164 @@
+package outages
+
+import (
+	"cmp"
+	"maps"
+	"reflect"
+	"slices"
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/model/spelling"
+	"github.com/coordsvc/coordsvc/internal/rules/notify"
+	"github.com/coordsvc/coordsvc/internal/rules/peers"
+	"github.com/coordsvc/coordsvc/internal/rules/placement"
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+// An alarm has one of two spellings, and ends under the one with which it began.
+//
+//	the work is                     raised by              ended by
+//	------------------------------  ---------------------  ---------------------------------------------------------
+//	declared, a member or placed    subscription.unserved  subscription.served, for each subscription
+//	anything else                   subscription.orphaned  subscription.orphaned_ended, for all of a worker's at once
+
+func newAlarm(d *state.Draft, o *state.Outage, cause state.OutageCause, since time.Time) state.OutageAlarm {
+	a := state.OutageAlarm{
+		Cause: cause, Since: since.UTC(), RaisedAt: d.Now.UTC(),
+		Event: model.EventSubscriptionOrphaned, InstanceID: o.Worker,
+	}
+	x := d.Placements.LookUp(o.Group, o.Subscription)
+	if x == nil && (o.Subscription != state.AnyWork || len(d.Workloads.Of(o.Group).Subscriptions) == 0) {
+		return a
+	}
+	a.Event = model.EventSubscriptionUnserved
+	// This event names the worker only for a silence, and then only if the worker's loss is the cause.
+	k := model.SubscriptionKey{Group: o.Group, Subscription: o.Subscription}
+	if x != nil && x.Failed() || !notify.SilencesWorker(d, k, o.Worker) {
+		a.InstanceID = ""
+	}
+	return a
+}
+
+// eventBatch merges consecutive events of one kind, so that a thousand subscriptions don't cause a thousand calls.
+type eventBatch struct {
+	d    *state.Draft
+	kind model.EventType
+	data model.EventData
+	subs []string
+	// ended has the subscriptions whose subscription.orphaned has ended, by the name of the worker in it.
+	ended map[string][]string
+}
+
+// add emits what a changed outage has to tell. Either record may be nil.
+func (b *eventBatch) add(old, o *state.Outage) {
+	switch {
+	case o.Raised() && (!old.Raised() || o.Cause != old.Cause && o.Cause != state.NoWorker):
+		data := model.EventData{Detail: detailOf(b.d, o), CrashLoop: o.Cause == state.CrashLoop}
+		if o.Event == model.EventSubscriptionUnserved {
+			data.Reason = reasonOf(&b.d.State, o)
+		}
+		b.merge(o.Event, o, &data)
+	case o.Raised() || !old.Raised():
+	case old.Event == model.EventSubscriptionUnserved:
+		b.merge(model.EventSubscriptionServed, old, &model.EventData{Reason: reasonOfEnd(&b.d.State, old)})
+	default:
+		if b.ended == nil {
+			b.ended = map[string][]string{}
+		}
+		worker := state.Name(old.Group, old.InstanceID)
+		b.ended[worker] = append(b.ended[worker], old.Subscription)
+	}
+}
+
+func (b *eventBatch) merge(kind model.EventType, o *state.Outage, data *model.EventData) {
+	data.Group, data.InstanceID = o.Group, o.InstanceID
+	continues := kind == b.kind && data.CrashLoop == b.data.CrashLoop
+	if continues && kind == model.EventSubscriptionOrphaned {
+		data.Detail = b.data.Detail // a worker's event lists all its work anyway
+	}
+	if kind != b.kind || !reflect.DeepEqual(data, &b.data) {
+		b.emit()
+		b.kind, b.data = kind, *data
+	}
+	b.subs = append(b.subs, o.Subscription)
+}
+
+func (b *eventBatch) emit() {
+	if b.kind == model.EventSubscriptionOrphaned {
+		b.subs = nil
+		for _, o := range b.d.Outages.OrphanedBy(b.data.Group, b.data.InstanceID).From("") {
+			b.subs = append(b.subs, o.Subscription)
+		}
+	}
+	if len(b.subs) > 0 {
+		b.data.Subscriptions = namesOf(b.subs)
+		b.d.Emit(b.kind, b.data)
+	}
+	b.kind, b.subs = "", nil
+}
+
+func (b *eventBatch) flush() {
+	b.emit()
+	for _, worker := range slices.Sorted(maps.Keys(b.ended)) {
+		group, id := state.SplitName(worker)
+		if b.d.Outages.OrphanedBy(group, id).Len > 0 {
+			continue
+		}
+		b.d.Emit(model.EventSubscriptionOrphanedEnded,
+			model.EventData{Group: group, InstanceID: id, Subscriptions: namesOf(b.ended[worker])})
+		if b.d.Withheld.Len() > 0 {
+			b.d.EnqueuePeer(worker, nil) // a silence may have kept the beginning
+		}
+	}
+}
+
+func namesOf(subs []string) []string { return state.Without(subs, []string{state.AnyWork}) }
+
+func reasonOf(s *state.State, o *state.Outage) string {
+	if x := s.Placements.Get(o.Name()); x != nil {
+		return cmp.Or(placement.Obstacle(s, x), "failing")
+	}
+	return "failing"
+}
+
+func reasonOfEnd(s *state.State, o *state.Outage) string {
+	switch row := s.Row(o.Group, o.Subscription); {
+	case row == state.RowPaused:
+		return "paused"
+	case o.Subscription == state.AnyWork:
+	case row == state.NoRow, !s.Wanted(o.Group, o.Subscription) && !s.Peers.HasWatchedRunner(o.Group, o.Subscription):
+		return "retired"
+	}
+	return "served"
+}
+
+// detailOf says what has caused an alarm, or returns "" if the worker has simply left.
+func detailOf(d *state.Draft, o *state.Outage) (text string) {
+	switch o.Cause {
+	case state.JobInTrouble:
+		text = "the job " + peers.DescribeJob(d.Jobs.Get(o.Name()), d.Now)
+	case state.CrashLoop:
+		text = "its workers " + d.Crashes.Get(o.Name()).String()
+	case state.SharedID:
+		text = "two processes use the id " + o.Worker
+	case state.KeepsStopping:
+		text = "the work " + DescribeStops(o, d.Now)
+	case state.NoWorker, state.LastWorkerLost:
+		if r := d.Refusals.Of(model.PeerKey{Group: o.Group, InstanceID: o.Worker}, model.MessageHeartbeat); r != nil {
+			text = r.String()
+		}
+	}
+	return model.TruncateDetail(text)
+}
+
+// DescribeStops says how much the stops of an outage have cost, as a phrase that follows the subscription's name.
+func DescribeStops(o *state.Outage, now time.Time) string {
+	count, down := o.Count, o.Down
+	if !o.StoppedAt.IsZero() {
+		count++
+		down += now.Sub(o.StoppedAt)
+	}
+	return "has stopped " + spelling.WithCommas(count) + " times in " + spelling.Age(now.Sub(o.FirstAt)) +
+		", and was down for " + spelling.Age(down) + " of that"
+}

@@ -1,0 +1,133 @@
+package outages
+
+import (
+	"cmp"
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/rules/peers"
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+// maxReviews limits the reviews for one ledger entry, so that commands need not wait long. The entry's size is no such
+// limit, because most reviews write nothing.
+const maxReviews = 10_000
+
+// Update reviews the subscriptions that have changed, or whose time has come.
+func Update(d *state.Draft) {
+	events := eventBatch{d: d}
+	defer events.flush()
+	reviewed := 0
+	for name := range d.OutagesToReview() {
+		update(d, name, &events)
+		reviewed++
+		if reviewed == maxReviews || d.Full() {
+			return
+		}
+	}
+}
+
+func update(d *state.Draft, name string, events *eventBatch) {
+	if d.IsPlacementQueued(name) { // its evaluation queues it again
+		return
+	}
+	group, sub := state.SplitName(name)
+	old := d.Outages.Get(name)
+	blank := state.Outage{Group: group, Subscription: sub}
+	r := review{Outage: *cmp.Or(old, &blank), d: d, workload: d.Workloads.Of(group)}
+	r.dismissExpired()
+	next := r.run()
+	d.ReviewOutageAt(name, r.Worker, r.again)
+	if old != next && (old == nil || next == nil || *old != *next) {
+		d.PutOutage(name, next)
+		events.add(old, next)
+	}
+}
+
+// review works out the record that a subscription should have now. It changes a copy of the stored one.
+type review struct {
+	state.Outage
+
+	d        *state.Draft
+	workload model.Workload
+	// again is when the result may change even if nothing else does, or zero.
+	again time.Time
+}
+
+func (r *review) run() *state.Outage {
+	cause, since := r.detect()
+	switch {
+	case cause == "":
+		r.OutageAlarm = state.OutageAlarm{}
+	case r.Raised():
+		r.Cause = cause
+	default:
+		r.OutageAlarm = newAlarm(r.d, &r.Outage, cause, since)
+	}
+	if !r.Raised() && !r.needsRecord() {
+		return nil
+	}
+	return &r.Outage
+}
+
+// detect returns why the alarm is open, and since when, or "".
+func (r *review) detect() (cause state.OutageCause, since time.Time) {
+	job, streak := r.d.Jobs.Of(r.Group, r.Subscription), r.d.Crashes.Of(r.Group, r.Subscription)
+	switch {
+	case job != nil:
+		r.Stops = state.Stops{}
+		r.Worker = job.Runner
+		if job.Trouble != "" && (r.Raised() || r.isDue(peers.JobTroubleDue(r.d, job))) {
+			return state.JobInTrouble, job.DownSince
+		}
+		return "", time.Time{}
+	case streak.IsLoop():
+		if r.Subscription != state.AnyWork {
+			r.Stops = state.Stops{} // a repair of the loop must end the alarm
+		}
+		r.Worker = cmp.Or(r.Worker, streak.Last.ID)
+		if streak.Last.SharedID {
+			return state.SharedID, streak.Since
+		}
+		return state.CrashLoop, streak.Since
+	case r.Subscription == state.AnyWork:
+		return r.detectLostGroup()
+	}
+	w := r.observe()
+	r.addUp(&w)
+	switch {
+	case r.keepsStopping():
+		return state.KeepsStopping, r.FirstAt
+	case !w.downSince.IsZero() && (r.staysOpen(&w) || r.isDue(w.alarmAt)):
+		return state.NoWorker, w.downSince
+	}
+	return "", time.Time{}
+}
+
+// staysOpen reports whether work that is down keeps the alarm that it has. A team can end the alarm about an orphan by
+// raising alert_after, as when it finds that the work is a job's.
+func (r *review) staysOpen(w *work) bool {
+	isAllowed := r.Event == model.EventSubscriptionOrphaned && r.hasNewSettings() &&
+		r.d.Now.Before(w.downSince.Add(r.workload.AlertAfter))
+	return r.Raised() && !isAllowed
+}
+
+// hasNewSettings reports whether the workload has changed during the alarm.
+func (r *review) hasNewSettings() bool {
+	w := r.d.Workloads.Get(r.Group)
+	return w != nil && !w.UpdatedAt.Before(r.RaisedAt)
+}
+
+// isDue reports whether the time for an alarm has come, which it never does if it is zero. After an outage of the
+// service, the workers first get time to report.
+func (r *review) isDue(at time.Time) bool {
+	return !at.IsZero() && r.hasReached(model.Later(at, r.d.QuietUntil))
+}
+
+// hasReached reports whether a time has come, and otherwise schedules a review for then.
+func (r *review) hasReached(at time.Time) bool {
+	if at.After(r.d.Now) && (r.again.IsZero() || at.Before(r.again)) {
+		r.again = at
+	}
+	return !at.After(r.d.Now)
+}
