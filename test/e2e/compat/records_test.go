@@ -8,6 +8,7 @@ import (
 	"maps"
 	"net/url"
 	"os"
+	"path"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -118,7 +119,29 @@ func checkRecords(t *testing.T, release program.Release) {
 	encode(t, current, "secret/job", s.Jobs.All())
 	encode(t, current, "secret/staffing", s.Staffings.All())
 	require.Greater(t, len(released), 20)
+	expectOutages(released)
 	assert.Empty(t, missing("", released, current))
+}
+
+// expectOutages replaces the marks of open alarms by what a load makes of them.
+func expectOutages(records map[string]any) {
+	for key, record := range maps.Clone(records) {
+		fields, _ := record.(map[string]any)
+		if name, is := strings.CutPrefix(key, "secret/placement/"); is && fields["unserved"] == true {
+			records["secret/outage/"+name] = map[string]any{"event": "subscription.unserved"}
+			delete(fields, "unserved")
+		}
+		if strings.HasPrefix(key, "secret/crashes/") && fields["alarm_id"] != nil {
+			fields["loop"] = true
+			delete(fields, "alarm_id")
+		}
+		if name, is := strings.CutPrefix(key, "peer/"); is && fields["last_of_group"] == true {
+			records["secret/outage/"+path.Dir(name)+"/"+url.PathEscape(state.AnyWork)] = map[string]any{
+				"cause": string(state.LastWorkerLost),
+			}
+			delete(fields, "last_of_group")
+		}
+	}
 }
 
 // withoutRetired removes the fields that a loaded record does not have any more.
