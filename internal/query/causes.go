@@ -42,13 +42,17 @@ const (
 )
 
 // Causes returns a group's subscriptions that are neither served nor in an ordinary handover, the most urgent first.
+// It leaves out those that lack a worker because of a crash loop or repeated stops, which the group's health describes.
 // Its cost grows with their number.
 func (rd *Reader) Causes(group string) []Cause { return rd.causes(rd.view(), group, rd.now()) }
 
 func (rd *Reader) causes(v *state.State, group string, now time.Time) []Cause {
 	byKey := causeSet{}
 	for _, x := range v.Placements.Select(group, state.Unserved, state.Missing, state.Paused).From("") {
-		if status := health.OfPlacement(v, now, x); !x.Retired && needsAttention(&status) {
+		status := health.OfPlacement(v, now, x)
+		o := v.Outages.Of(group, x.Subscription)
+		hasDeeperCause := status.State == health.Waiting && o.Raised() && o.Cause != state.NoWorker
+		if !x.Retired && needsAttention(&status) && !hasDeeperCause {
 			byKey.add(x.Subscription, &status)
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/rules/health"
 	"github.com/coordsvc/coordsvc/internal/rules/peers"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
@@ -96,5 +97,8 @@ func TestRetire_NeedsMoreThanTheLastWorkersLeaving(t *testing.T) {
 		}
 		assert.Equal(t, c.want, pages, name)
 		assert.Equal(t, len(c.want) == 1, w.record("s") != nil, name)
+		for _, problem := range health.OfGroup(&w.draft.State, w.now, model.DefaultGroup).Problems {
+			assert.Contains(t, problem.Advice, "`coordsvc orphans dismiss --group default s`", name)
+		}
 	}
 }

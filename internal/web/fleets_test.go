@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/internal/auth"
+	"github.com/coordsvc/coordsvc/internal/coordinator"
 	"github.com/coordsvc/coordsvc/internal/model"
 )
 
@@ -175,6 +176,28 @@ func TestFleet_ARolloutThatDoesNotFinishNamesWhatItWaitsFor(t *testing.T) {
 		f.shows("/", "default is changing. The rollout of 2 is going well", "1 worker is draining", "1 overdue")
 		f.shows("/groups/default#rollout", "1 worker is past its deadline")
 		assert.Zero(t, f.red("/"))
+	})
+}
+
+func TestNeedsAttention_HasOneRowForADeclaredCrashLoop(t *testing.T) {
+	withPods(t, func(t *testing.T, f *pods) {
+		w := model.DefaultWorkload("default")
+		w.Subscriptions = []string{"s"}
+		f.must(f.Declare(t.Context(), w, coordinator.DeclareOptions{}))
+		for n := range 4 {
+			id := fmt.Sprint("bad", n)
+			f.start("default", id, "1", "s")
+			f.live(time.Second)
+			f.must(f.HandleShutdown(t.Context(), model.Shutdown{
+				Group: "default", InstanceID: id, Incarnation: "1", Intent: model.IntentHealthFailure, Finished: true,
+			}))
+			delete(f.running, id)
+			f.live(20 * time.Second)
+		}
+		for _, page := range []string{"/", "/groups/default"} {
+			assert.Regexp(t, "Needs attention.* 1 subscription In a crash loop", f.reads(page))
+			assert.NotContains(t, f.reads(page), "no healthy worker offers this work")
+		}
 	})
 }
 

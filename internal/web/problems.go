@@ -21,7 +21,7 @@ func attentionPanel(rows []views.Row, notes ...node) node {
 		ID: "verdict", Title: textf("Needs attention"), Rows: rows, Notes: notes,
 		Columns: []views.Column{
 			{Name: "What", Width: views.WidthEvents},
-			{Name: "Status", Width: views.WidthState},
+			{Name: "Status", Width: views.WidthRollout},
 			{Name: "Cause", Wide: true},
 			{Name: "Remedies", Width: views.WidthEvents, Wide: true},
 		},
@@ -52,8 +52,7 @@ func (p *screen) worstProblems(groups []query.GroupSummary, withPaused bool) nod
 		shown := each(listOf(causes, problemsShown).Items, func(c query.Cause) views.Row {
 			return p.problemRow(&c, nil)
 		})
-		orphans := pick(p.isOverview, nil, p.outageRows(g.Group, &g.Health)) // the overview has a panel for them
-		for _, r := range slices.Concat(orphans, shown, p.alarmRows(g.Group, &g.Health)) {
+		for _, r := range slices.Concat(p.outageRows(g.Group, &g.Health), shown, p.alarmRows(g.Group, &g.Health)) {
 			r.Cells[0] = all(r.Cells[0], when(several, subline(groupName(g.Group))))
 			rows = append(rows, r)
 		}

@@ -34,8 +34,8 @@ func (p *screen) renderAlarmRow(group string, t *health.Problem, a *alarmRow) vi
 func (p *screen) outageRows(group string, h *health.Group) (rows []views.Row) {
 	for i := range h.Problems {
 		for _, t := range h.Problems[i].Parts {
-			if t.Event == model.EventSubscriptionUnserved && t.Outage == state.NoWorker {
-				continue // each of these subscriptions has the row of its own obstacle
+			if t.Outage == state.NoWorker && (t.Event == model.EventSubscriptionUnserved || p.isOverview) {
+				continue // these have the row of their own obstacle, or the overview's panel of orphans
 			}
 			rows = append(rows, p.renderAlarmRow(group, &t, p.outageRow(group, &t)))
 		}

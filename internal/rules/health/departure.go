@@ -172,6 +172,10 @@ func (t *Problem) describeMissingWorkers(s *state.State, now time.Time, some []*
 		t.describeLeavers(s, now, all)
 	case example != nil && s.Placements.Get(some[0].Name()) != nil:
 		t.Cause = withPartialCount(OfPlacement(s, now, example).Cause, min(alike, t.Count), t.Count)
+		if !s.Wanted(group, example.Subscription) {
+			t.Advice = "Start a worker. " + adviceToDismiss(group, example.Subscription, t.Count) +
+				" If the group scales to zero, run " + shellCommand("workload set", group, "min_workers=0") + "."
+		}
 	case !s.UsesClaims(group) && t.Event == model.EventSubscriptionOrphaned:
 		t.Cause = "the store has lost these members; add them again"
 	default:
@@ -202,13 +206,18 @@ func (t *Problem) describeLeavers(s *state.State, now time.Time, all []departure
 	case outages.HasLostItsWork(s, group):
 		t.Advice += " dismiss_after does not apply, because the group has no work left. If it scales to zero, run " +
 			shellCommand("workload set", group, "min_workers=0") + "."
-	case t.Count > 1:
-		t.Advice += " If the work is no longer needed, list it with " + shellCommand("orphans", group) +
-			", and pass its names to " + shellCommand("orphans dismiss --group", group) + "."
 	default:
-		t.Advice += " If the work is no longer needed, run " +
-			shellCommand("orphans dismiss --group", group, all[0].Subscription) + "."
+		t.Advice += " " + adviceToDismiss(group, all[0].Subscription, t.Count)
 	}
+}
+
+// adviceToDismiss says how to retire some subscriptions, of which it is given one.
+func adviceToDismiss(group, sub string, count int) string {
+	if count > 1 {
+		return "If the work is no longer needed, list it with " + shellCommand("orphans", group) +
+			", and pass its names to " + shellCommand("orphans dismiss --group", group) + "."
+	}
+	return "If the work is no longer needed, run " + shellCommand("orphans dismiss --group", group, sub) + "."
 }
 
 // adviceAfterFinish returns the advice for work whose workers have all finished normally, which may be what the team
