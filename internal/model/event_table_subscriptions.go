@@ -36,7 +36,7 @@ func subscriptionEvents() []EventSpec {
 			Alarm: &AlarmSpec{
 				Ended: EventSubscriptionServed, Rank: 10,
 				Noun: NounSubscription, State: WordWithoutWorker,
-				Resolved: "no declared subscription is without a worker",
+				Resolved: "no declared or placed subscription is without a worker",
 				Advice:   "`coordsvc workload show {group}` gives the reason for each subscription.",
 			},
 		},

@@ -144,6 +144,25 @@ func TestUpdateOutages_OneAlarmNamesEachCause(t *testing.T) {
 				l.passes(5 * time.Second)
 			}
 		}, []string{"35s orphaned [s]"}, "two processes keep taking the id a from each other. Give each worker its own instance id.$"},
+		"two processes with one id and different work": {func(l *timeline) {
+			l.starts("a", func(hb *model.Heartbeat) { hb.Incarnation = "1" }, "s")
+			first := l.alive["a"]
+			l.starts("a", func(hb *model.Heartbeat) { hb.Incarnation = "2" }, "u")
+			for range 12 {
+				l.passes(5 * time.Second)
+				l.beat(first)
+			}
+		}, []string{"45s orphaned [s]"}, "two processes use the id a. Give each worker its own instance id.$"},
+		"a job fails on a new version": {func(l *timeline) {
+			for _, version := range []string{"v1", "v2"} {
+				l.starts("run-"+version, func(hb *model.Heartbeat) {
+					onVersion(version)(hb)
+					hb.NextRunWithin = time.Hour
+				}, "backup")
+				l.exits("run-"+version, model.IntentHealthFailure)
+				l.passes(time.Minute)
+			}
+		}, []string{"30s orphaned [backup]"}, `failed on run-v2 \(version v2\)`},
 		"a job has failed before": {func(l *timeline) {
 			l.starts("run", func(hb *model.Heartbeat) { hb.NextRunWithin = time.Hour }, "backup")
 			l.exits("run", model.IntentHealthFailure)

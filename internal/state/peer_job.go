@@ -51,6 +51,8 @@ type JobRun struct {
 	EndedAt time.Time `json:"ended_at"`
 	// ExitCode is that of a failed run, or 0 if it is not known.
 	ExitCode int `json:"exit_code,omitempty"`
+	// Version is that of a failed run, or "".
+	Version string `json:"version,omitempty"`
 }
 
 // JobEnd is what the last notification of a job's run has said.

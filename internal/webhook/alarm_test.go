@@ -152,7 +152,7 @@ func TestNextAlarm_AThousandStallsDelayAnotherGroupByAtMostOnePause(t *testing.T
 
 func TestAlarmState_PeopleGetTheStateAndNotTheLog(t *testing.T) {
 	t.Parallel()
-	const ended = "Resolved in g: no declared subscription is without a worker."
+	const ended = "Resolved in g: no declared or placed subscription is without a worker."
 	down := func(n int) string { return fmt.Sprintf("g is down: %d subscriptions are without a worker.", n) }
 	for name, tc := range map[string]struct {
 		format state.Format
@@ -311,7 +311,7 @@ func TestFollowUp_RemindsUntilTheEndWhichASilenceOnlyDelays(t *testing.T) {
 		const down = "g is down: 1 subscription is without a worker."
 		assert.Equal(t, []string{
 			"1s " + down, "121s Reminder after 2m: " + down, "241s Reminder after 4m: " + down,
-			"660s Resolved in g: no declared subscription is without a worker.",
+			"660s Resolved in g: no declared or placed subscription is without a worker.",
 		}, c.after(10*time.Minute))
 	})
 }

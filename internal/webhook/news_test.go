@@ -27,7 +27,7 @@ func TestAlarmState_AFailureThatReplacesAnotherIsNews(t *testing.T) {
 func TestCatchUpWebhooks_AChatGetsWhatItHasMissed(t *testing.T) {
 	t.Parallel()
 	const down = "g is down: 1 subscription is without a worker."
-	const ended = "Resolved in g: no declared subscription is without a worker."
+	const ended = "Resolved in g: no declared or placed subscription is without a worker."
 	for name, tt := range map[string]struct {
 		// before and during are the numbers of alarms before the chat is disabled, and meanwhile.
 		before, during int

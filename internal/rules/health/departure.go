@@ -189,6 +189,10 @@ func (t *Problem) describeMissingWorkers(s *state.State, now time.Time, some []*
 // describeLeavers sets the cause and the advice for watched subscriptions that have no worker.
 func (t *Problem) describeLeavers(s *state.State, now time.Time, all []departure) {
 	group := all[0].Group
+	if c := all[0].Peer.IDConflict; c != nil && c.Confirmed && c.LastSeen.After(all[0].at) {
+		t.Cause, t.Advice = "two processes use the id "+shortName(all[0].InstanceID), adviceOnSharedID
+		return
+	}
 	t.Cause = describeDepartures(s, now, all) + ", and no worker has taken over"
 	t.Advice = "Start a worker for this work."
 	if !slices.ContainsFunc(all, func(d departure) bool { return !d.hasFinished() }) {

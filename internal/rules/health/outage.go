@@ -67,7 +67,7 @@ func (t *Problem) describeOutages(s *state.State, now time.Time, group string) {
 func (t *Problem) describeStops(_ *state.State, now time.Time, some []*state.Outage) {
 	o := some[0]
 	t.Cause = shortName(o.Subscription) + " " + outages.DescribeStops(o, now) + ", last on " + shortName(o.Worker)
-	t.Advice = "Read the log of " + shortName(o.Worker) + ", and look for long pauses or a bad network there. " +
+	t.Advice = "Read the log of " + shortName(o.Worker) + ", and look for long pauses, a bad network or a lost broker. " +
 		"The alarm ends when the work has run for ten minutes."
 	if o.InOrder {
 		t.Advice = "Find out why " + shortName(o.Worker) + " keeps exiting. If it is a job, give its agent " +
@@ -75,10 +75,12 @@ func (t *Problem) describeStops(_ *state.State, now time.Time, some []*state.Out
 	}
 }
 
+const adviceOnSharedID = "Give each worker its own instance id."
+
 func (t *Problem) describeSharedID(_ *state.State, _ time.Time, some []*state.Outage) {
 	t.What = cmp.Or(t.What, "its workers keep stopping")
 	t.Cause = "two processes keep taking the id " + shortName(some[0].Worker) + " from each other"
-	t.Advice = "Give each worker its own instance id."
+	t.Advice = adviceOnSharedID
 }
 
 func (t *Problem) describeLastWorker(s *state.State, _ time.Time, some []*state.Outage) {

@@ -157,10 +157,14 @@ func statusOfRunning(s *state.State, k model.SubscriptionKey, owner string) (_ S
 		return Status{State: Stalled, Since: stall.Since, Cause: causeOfStall(s, stall), NeedsPerson: true}, true
 	}
 	if streak := s.Crashes.Of(k.Group, k.Subscription); streak.InterruptsWork() {
-		return Status{State: Failing, Since: streak.Since, Cause: crashes, NeedsPerson: true}, true
+		status := Status{State: Failing, Since: streak.Since, Cause: crashes, NeedsPerson: true}
+		if streak.Last.SharedID {
+			status.Cause = "two processes use one id"
+		}
+		return status, true
 	}
 	if o := s.Outages.Of(k.Group, k.Subscription); o.Raised() && o.Cause == state.KeepsStopping {
-		return Status{State: Failing, Since: o.Since, Cause: "it keeps stopping", NeedsPerson: true}, true
+		return Status{State: Failing, Since: o.Since, Cause: "it has stopped repeatedly", NeedsPerson: true}, true
 	}
 	if s.Conflicts.Len() > 0 {
 		if c := s.Conflicts.Get(state.Name(k.Group, k.Subscription)); c != nil && c.Announced {

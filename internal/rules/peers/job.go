@@ -120,13 +120,11 @@ func applyJobReport(job *state.Job, run *state.Peer) {
 		job.Within = run.NextRunWithin
 	case end != nil && end.At.After(job.Last.EndedAt):
 		job.Within = end.Within
-		last := state.JobRun{ID: run.ID, EndedAt: end.At}
 		if end.Failed {
-			last.ExitCode, _ = exitCodeOf(run)
-			endBadRun(job, last, state.JobFailed)
+			endBadRun(job, badRun(run, end.At), state.JobFailed)
 			return
 		}
-		endGoodRun(job, last)
+		endGoodRun(job, state.JobRun{ID: run.ID, EndedAt: end.At})
 	}
 }
 
@@ -249,8 +247,7 @@ func (r Rules) reviewStoppedJob(d *state.Draft, job *state.Job) {
 			trouble = state.JobFailed
 		}
 		stoppedAt := former.RefTo(former.Episode.Find(job.Subscription)).StoppedAt()
-		code, _ := exitCodeOf(former)
-		endBadRun(job, state.JobRun{ID: former.ID, EndedAt: stoppedAt.UTC(), ExitCode: code}, trouble)
+		endBadRun(job, badRun(former, stoppedAt.UTC()), trouble)
 	case former != nil:
 	case job.Trouble == "" && jobWaitsUntil(d, job, job.NextRunBy()):
 		return

@@ -62,6 +62,10 @@ func DescribeJob(job *state.Job, now time.Time) string {
 	if !job.SucceededAt.IsZero() {
 		success = "last succeeded " + ago(job.SucceededAt)
 	}
+	lastRunner := job.Last.ID
+	if job.Last.Version != "" {
+		lastRunner += " (version " + job.Last.Version + ")"
+	}
 	var trouble string
 	switch job.Trouble {
 	case "":
@@ -71,12 +75,17 @@ func DescribeJob(job *state.Job, now time.Time) string {
 	case state.JobOverran:
 		trouble = "has been running on " + job.Runner + " for " + spelling.Age(now.Sub(cmp.Or(job.StartedAt, now)))
 	case state.JobLost:
-		trouble = "has lost its run on " + job.Last.ID + ", which stopped without reporting its end"
+		trouble = "has lost its run on " + lastRunner + ", which stopped without reporting its end"
 	case state.JobFailed:
-		trouble = "failed on " + job.Last.ID + " " + ago(job.Last.EndedAt)
+		trouble = "failed on " + lastRunner + " " + ago(job.Last.EndedAt)
 		if job.Last.ExitCode != 0 {
 			trouble += fmt.Sprint(" with exit code ", job.Last.ExitCode)
 		}
 	}
 	return trouble + ", and " + success
+}
+
+func badRun(p *state.Peer, endedAt time.Time) state.JobRun {
+	code, _ := exitCodeOf(p)
+	return state.JobRun{ID: p.ID, EndedAt: endedAt, ExitCode: code, Version: p.Version()}
 }
