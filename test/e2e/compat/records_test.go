@@ -8,7 +8,6 @@ import (
 	"maps"
 	"net/url"
 	"os"
-	"path"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -127,7 +126,7 @@ func checkRecords(t *testing.T, release program.Release) {
 func expectOutages(records map[string]any) {
 	for key, record := range maps.Clone(records) {
 		fields, _ := record.(map[string]any)
-		if name, is := strings.CutPrefix(key, "secret/placement/"); is && fields["unserved"] == true {
+		if name, is := strings.CutPrefix(key, "secret/placement/"); is && fields["unserved"] != nil {
 			records["secret/outage/"+name] = map[string]any{"event": "subscription.unserved"}
 			delete(fields, "unserved")
 		}
@@ -135,8 +134,9 @@ func expectOutages(records map[string]any) {
 			fields["loop"] = true
 			delete(fields, "alarm_id")
 		}
-		if name, is := strings.CutPrefix(key, "peer/"); is && fields["last_of_group"] == true {
-			records["secret/outage/"+path.Dir(name)+"/"+url.PathEscape(state.AnyWork)] = map[string]any{
+		if name, is := strings.CutPrefix(key, "peer/"); is && fields["last_of_group"] != nil {
+			group, _, _ := strings.Cut(name, "/")
+			records["secret/outage/"+group+"/"+url.PathEscape(state.AnyWork)] = map[string]any{
 				"cause": string(state.LastWorkerLost),
 			}
 			delete(fields, "last_of_group")

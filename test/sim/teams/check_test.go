@@ -106,6 +106,9 @@ func (d *day) findFalseEnd(o *outage) string {
 	if o.repeats == 0 && !o.ofJob && !o.ofStaff && !o.besideOthers && len(d.disturbancesOf(o)) == 0 {
 		known = o.due.Add(onTime/3 - d.AlertAfter) // coordsvc knows of the stop before its alarm is due
 	}
+	if o.freezes && len(d.disturbancesOf(o)) > 0 { // it cannot add up the stops that it could not record
+		known = o.due.Add(o.due.Sub(o.from))
+	}
 	for _, m := range d.receivers.all() {
 		ends := !m.fires() && saysWorkIsDown(m.alarm()) && !d.receivers.knowsWorkIsDown(m.at)
 		if ends && (period{known, o.to.Add(-onTime)}).contains(m.at) {

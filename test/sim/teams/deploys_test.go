@@ -131,8 +131,7 @@ func (d *day) expectBadDeploy(bad deploy, crashes []time.Time, lives time.Durati
 	}
 	knownFrom := never
 	// Without any of these, a process that restarts sends exactly what one sends that was cut off for a moment.
-	showsCrashes := d.NewIDs || d.Incarnation || d.AnnouncesCrashes
-	if showsCrashes && needed < len(crashes) {
+	if d.showsCrashes() && needed < len(crashes) {
 		knownFrom = crashes[needed].Add(d.Timeout + onTime)
 	}
 	d.badDeploys = append(d.badDeploys, badDeploy{bad, knownFrom})

@@ -10,6 +10,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/internal/model"
 )
 
 // excuse is something that coordsvc cannot know from what a team sends. It is either an outage that raises no alarm, or
@@ -68,7 +70,8 @@ func excuses() []excuse {
 			pages: func(d *day, e *episode) bool {
 				mistakesSuccessor := !d.NewIDs && !d.Incarnation && (d.Announces || d.Finishes)
 				seemsOverdue := d.Announces && d.DrainTimeout == 0 && !d.Finishes && d.Timeout >= d.AlertAfter
-				seemsCrashed := e.action.emptiesGroup && slices.ContainsFunc(d.workersIn(e.period),
+				crashMatters := e.action.emptiesGroup || d.followsCrash(e)
+				seemsCrashed := crashMatters && slices.ContainsFunc(d.workersIn(e.period),
 					func(w *worker) bool { return e.contains(w.alive.to) && !w.noticeArrived })
 				return mistakesSuccessor || seemsOverdue || seemsCrashed
 			},
@@ -92,6 +95,15 @@ func excuses() []excuse {
 			},
 		},
 	}
+}
+
+// followsCrash reports whether one more crash would add up with those of an earlier episode.
+func (d *day) followsCrash(e *episode) bool {
+	return slices.ContainsFunc(d.episodes, func(earlier episode) bool {
+		crashedThen := func(w *worker) bool { return w.crashed && earlier.contains(w.alive.to) }
+		return earlier.from.Before(e.from) && e.from.Sub(earlier.to) < model.FlappingWindow &&
+			slices.ContainsFunc(d.workers, crashedThen)
+	})
 }
 
 // allCrashed is also true for workers that have stopped in order, but without a word.

@@ -140,3 +140,6 @@ func (t *team) hasLongTimeout() bool { return t.Timeout > model.LongTimeout }
 func (t *team) longestDelay() time.Duration {
 	return t.DrainTimeout + t.Timeout + t.AlertAfter + 3*t.Period
 }
+
+// showsCrashes is false if a worker that crashes and restarts looks like one that has paused.
+func (t *team) showsCrashes() bool { return t.NewIDs || t.Incarnation || t.AnnouncesCrashes }

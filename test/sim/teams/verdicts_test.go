@@ -151,7 +151,7 @@ func (d *day) findUnfoundedVerdict(bad badDeploy, well bool) string {
 		switch {
 		case hasFailed && g.Verdict != model.VerdictFailing, well && praises && g.at.After(bad.knownFrom):
 			return fmt.Sprintf("at %s, %s keeps crashing, but %s", d.clock(g.at), g.version, g.Judgement)
-		case well && strings.Contains(g.Detail, "no longer runs"):
+		case well && d.showsCrashes() && strings.Contains(g.Detail, "no longer runs"):
 			return fmt.Sprintf("at %s, nobody has rolled back, but %s", d.clock(g.at), g.Judgement)
 		}
 		hasFailed = g.Verdict == model.VerdictFailing
