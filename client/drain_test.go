@@ -81,6 +81,7 @@ func TestDrain_AWorkerThatIsOverdueGoesOnBeating(t *testing.T) {
 				return nil
 			},
 		}, "a")
+		synctest.Wait() // for the first heartbeat, which may otherwise be that of the drain
 		end()
 		<-w.Done()
 		assert.Equal(t, 29*time.Second, time.Since(n.began))
