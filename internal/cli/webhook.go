@@ -2,6 +2,7 @@ package cli
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net/http"
 	"net/url"
@@ -45,7 +46,8 @@ func webhookAddCommand(s *streams) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "add URL", Short: "Add a webhook; the token needs the scope admin", Args: cobra.ExactArgs(1),
 		Long: `Add a webhook, and print its id. Without --format, also print its signing secret, which cannot be
-shown again. If you already have a webhook with the given --name, replace its settings instead.`,
+shown again. That needs a terminal or -o json, so that the secret stays out of a pipeline's log.
+If you already have a webhook with the given --name, replace its settings instead.`,
 		Example: `  coordsvc webhook add https://hooks.slack.com/services/… --name chat --format slack --group orders
   coordsvc webhook add https://automation.example/hooks --type 'orphan.*,peer.stale'`,
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -56,6 +58,9 @@ shown again. If you already have a webhook with the given --name, replace its se
 			f.name = strings.TrimSpace(f.name)
 			if f.name == "" && cmd.Flags().Changed("name") {
 				return usageError("--name is empty")
+			}
+			if err := checkSecretIsShown(cmd.Context(), client, f.name, &body); err != nil {
+				return err
 			}
 			added, err := addWebhook(cmd.Context(), client, f.name, &body)
 			if err != nil {
@@ -77,6 +82,21 @@ shown again. If you already have a webhook with the given --name, replace its se
 	cmd.Flags().StringVar(&f.description, "description", "", "a note for people")
 	client.registerWithOutput(cmd)
 	return cmd
+}
+
+// checkSecretIsShown refuses a webhook whose new signing secret would end up in a log.
+func checkSecretIsShown(ctx context.Context, client *clientFlags, name string, body *rest.WebhookRequest) error {
+	if !needsNewSecret(body) || showsSecrets(client) {
+		return nil
+	}
+	if name != "" {
+		change, err := callFor[rest.WebhookChange](ctx, client, tryWebhook(name, body))
+		if err != nil || !change.Created {
+			return err
+		}
+	}
+	return &exitError{exitRefused, errors.New("the new webhook's signing secret would end up in a log. Run this in a " +
+		"terminal, read the secret with -o json, or give `coordsvc apply` a file with your own secret")}
 }
 
 func addWebhook(

@@ -33,15 +33,16 @@ func putWebhook(name string, body *rest.WebhookRequest) request {
 	return r
 }
 
+func tryWebhook(name string, body *rest.WebhookRequest) request {
+	return request{method: http.MethodPut, path: itemPath(webhooksPath, name) + "?dry_run=true", body: body}
+}
+
 func needsNewSecret(body *rest.WebhookRequest) bool {
 	return body.Format == nil && body.Template == nil && body.Secret == nil
 }
 
 func (w *webhookStep) check(ctx context.Context, client *clientFlags) error {
-	r := putWebhook(w.name, &w.request)
-	r.path += "?dry_run=true"
-	r.checkWith = ""
-	err := w.send(ctx, client, r)
+	err := w.send(ctx, client, tryWebhook(w.name, &w.request))
 	if err == nil && w.change.Created && needsNewSecret(&w.request) && !showsSecrets(client) {
 		return &exitError{exitRefused, fmt.Errorf("%s: webhook %s needs `secret: ${HOOK_SECRET}`, because a generated "+
 			"secret would end up in a log. Make one with `echo whsec_$(openssl rand -base64 32)`, and give it to the "+

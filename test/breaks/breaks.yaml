@@ -41,3 +41,11 @@
       - kubernetes/StatefulSet coordsvc/spec/template/spec/containers
       - postgres/StatefulSet coordsvc/spec/template/spec/containers
       - url/StatefulSet coordsvc/spec/template/spec/containers
+
+- step: If a script runs `webhook add` without a format
+  differences:
+    TestCompatScriptsReadTheSame/webhooks,_silences_and_backups:
+      - coordsvc webhook add http://127.0.0.1:1/a --type 'orphan.*' | tee hook | tail -1 | sed -E 's/_[[:graph:]]+/_SECRET/'
+      - coordsvc webhook remove "$(grep -oE 'wh_[[:alnum:]_]+' hook)"
+      - coordsvc webhook set "$(grep -oE 'wh_[[:alnum:]_]+' hook)" --concurrency 8 -o json
+      - coordsvc webhook test "$(grep -oE 'wh_[[:alnum:]_]+' hook)" -o json

@@ -67,7 +67,7 @@ func TestApplyPrunesOnlyTheObjectsOfItsSource(t *testing.T) {
 	const kept, url = "group: kept\nsubscriptions: []\n", "\nurl: http://127.0.0.1:1/\nformat: slack\n"
 	s.prints("apply", "--source", "shop", savedAs(t, kept+"---\ngroup: old\nsubscriptions: [s]\n---\nwebhook: old"+url))
 	s.prints("apply", "--source", "other", savedAs(t, "group: other\nsubscriptions: []\n---\nwebhook: other"+url))
-	s.prints("webhook", "add", "http://127.0.0.1:1/", "--name", "by-hand")
+	s.prints("webhook", "add", "http://127.0.0.1:1/", "--name", "by-hand", "-o", "json")
 	s.prints("workload", "set", "by-hand", "alert_after=1m")
 	s.prints("workload", "add", "old", "tenant")
 	s.prints("workload", "checkpoint", "old", "s", "--set", "41")

@@ -18,8 +18,14 @@ func TestWebhookAndSilenceCommands(t *testing.T) {
 	t.Parallel()
 	s := serve(t, t.TempDir())
 	firstID := func(table string) string { return regexp.MustCompile(`\b[a-z]+_\w+`).FindString(table) }
-	added := s.prints("webhook", "add", "http://127.0.0.1:1/x", "--type", "peer.stale,run.*", "--group", "a,b")
-	assert.Regexp(t, `http://127.0.0.1:1/x - peer.stale,run.\* a,b .* whsec_`, added)
+	for _, naming := range []string{"--description", "--name"} {
+		assert.Contains(t, operate(t, s.url, "webhook", "add", "http://127.0.0.1:1/x", naming, "x").err, "-o json")
+	}
+	assert.Empty(t, items(t, s.get("/v1/webhooks")))
+	assert.Contains(t, s.prints("webhook", "add", "http://127.0.0.1:1/x", "--type", "peer.stale,run.*", "--group", "a,b",
+		"-o", "json"), "whsec_")
+	added := s.prints("webhook", "list")
+	assert.Regexp(t, `http://127.0.0.1:1/x - peer.stale,run.\* a,b `, added)
 	assert.Contains(t, s.prints("webhook", "list", "--group", "a"), firstID(added))
 	assert.NotContains(t, s.prints("webhook", "list", "--group", "c"), firstID(added))
 	s.prints("webhook", "remove", firstID(added))
