@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/coordsvc/coordsvc/internal/model/spelling"
+	"github.com/coordsvc/coordsvc/internal/rules/health"
 	"github.com/coordsvc/coordsvc/internal/rules/notify"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
@@ -50,11 +51,13 @@ func waitingMessages(v *state.State, w *state.Webhook) []*state.Delivery {
 
 // mayCombine reports whether a message may share its call. A rejected message goes alone, because the receiver may
 // object to its text, or to the length of the whole. It gets one more chance to share a call when the receiver works
-// again, because an outage can look like a rejection.
+// again, because an outage can look like a rejection. So does the end of an alarm in a group that is still down,
+// because a headline such as "Resolved in 3 groups" would hide that.
 func (a *alarmState) mayCombine(w *state.Webhook) bool {
 	d := a.delivery
 	hasSecondChance := w.FailingSince.IsZero() && d.ExtraAt.IsZero()
-	return !a.IsAboutService() && !d.Manual && (!isRejected(w, d) || hasSecondChance)
+	isStillDown := a.hasEnded() && a.health.Level == health.Down
+	return !a.IsAboutService() && !d.Manual && !isStillDown && (!isRejected(w, d) || hasSecondChance)
 }
 
 // companions returns the other waiting messages that go with this one. They all begin or go on, all remind, or all end.

@@ -34,6 +34,27 @@ func TestCombine_WaitingAlarmsAndTheirEndsShareOneMessage(t *testing.T) {
 	})
 }
 
+func TestCombine_ResolvedIsNoHeadlineForAGroupThatIsStillDown(t *testing.T) {
+	t.Parallel()
+	withChannel(t, state.FormatSlack, func(t *testing.T, c *channel) {
+		c.timeout = time.Hour // the stalled worker sends only one heartbeat
+		c.restart()
+		c.answer(http.StatusOK, 3*time.Second)
+		c.alarms("first", 1)
+		c.alarmsInMany(3, 1)
+		c.stall("g0", 0, 1)
+		c.after(5 * time.Minute)
+		c.texts = nil
+		c.alarms("first", 0)
+		c.after(2 * time.Second)
+		c.alarmsInMany(3, 0)
+		c.after(time.Minute)
+		all := strings.Join(c.texts, "\n")
+		assert.Contains(t, all, "Resolved in 2 groups.\ng1 is fine")
+		assert.Regexp(t, `Resolved in g0: .*\nThe group is down: 1 subscription is stalled`, all)
+	})
+}
+
 func TestRoomForGroups_IsZeroIfTheReceiverTracksEachGroup(t *testing.T) {
 	t.Parallel()
 	for template, combines := range map[string]bool{

@@ -130,13 +130,15 @@ const PileUpAdvice = "if these names never return, set dismiss_after in the work
 // subscriptions after itself.
 func OrphansPileUp(s *state.State, group string) bool {
 	const many = 10
+	if s.Peers.CountWithStatus(group, model.StatusHealthy) == 0 || !s.UsesClaims(group) ||
+		s.Workloads.Of(group).DismissAfter > 0 {
+		return false
+	}
 	workers := map[string]bool{}
 	for _, o := range s.Outages.WithCause(group, model.EventSubscriptionOrphaned, state.NoWorker).First(maxSampled) {
 		workers[o.Worker] = true
 	}
-	return len(workers) >= many &&
-		s.Peers.CountWithStatus(group, model.StatusHealthy) > 0 && s.UsesClaims(group) &&
-		s.Workloads.Of(group).DismissAfter == 0
+	return len(workers) >= many
 }
 
 // describeRejectedHeartbeat adds a rejected heartbeat to the cause of missing work, because its sender may be running

@@ -159,6 +159,10 @@ func DescribeStops(o *state.Outage, now time.Time) string {
 		count++
 		down += now.Sub(o.StoppedAt)
 	}
+	length := spelling.Age(down)
+	if !o.InOrder { // a crash or a drop counts only from when it was noticed
+		length = "at least " + length
+	}
 	return "has stopped " + spelling.WithCommas(count) + " times in " + spelling.Age(now.Sub(o.FirstAt)) +
-		", and was down for " + spelling.Age(down) + " of that"
+		", and was down for " + length + " of that"
 }

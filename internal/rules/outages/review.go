@@ -38,7 +38,7 @@ func update(d *state.Draft, name string, events *eventBatch) {
 	r.dismissExpired()
 	next := r.run()
 	d.ReviewOutageAt(name, r.Worker, r.again)
-	if old != next && (old == nil || next == nil || *old != *next) {
+	if state.Differs(old, next) {
 		d.PutOutage(name, next)
 		events.add(old, next)
 	}

@@ -179,7 +179,7 @@ func (r Rules) storeStreak(d *state.Draft, streak *state.CrashStreak) {
 	} else if !streak.IsLoop() && streak.Count >= state.LoopCrashes && outlastsAlertAfter(d, streak) {
 		streak.Loop = true
 	}
-	if old != streak && (old == nil || streak == nil || *old != *streak) {
+	if state.Differs(old, streak) {
 		d.PutCrashStreak(name, streak)
 	}
 }

@@ -283,8 +283,7 @@ func (r Rules) orphanJob(d *state.Draft, job *state.Job) {
 
 // storeJob writes a job, or deletes it if job is nil.
 func storeJob(d *state.Draft, name string, job *state.Job) {
-	old := d.Jobs.Get(name)
-	if old != job && (old == nil || job == nil || *old != *job) {
+	if state.Differs(d.Jobs.Get(name), job) {
 		d.PutJob(name, job)
 	}
 	d.EnqueueOutage(name)
