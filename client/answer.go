@@ -71,6 +71,8 @@ func hasRequiredField(response any) bool {
 	switch a := response.(type) {
 	case *rest.HeartbeatReply:
 		return a.HeartbeatTimeoutSeconds > 0
+	case *rest.Liveness:
+		return a.Status != ""
 	case *rest.ResultsReply:
 		return a.Saved != nil
 	case *rest.ShutdownReply:

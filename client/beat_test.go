@@ -74,9 +74,10 @@ func TestAsk_TheNextServerIsAskedAndKept(t *testing.T) {
 func TestAsk_AServerThatHangsCostsOneRequestTimeout(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := newNetwork("a", "b")
-		n.hang("a", true)
 		w, _ := n.worker(t, client.Options{}, "a", "b")
 		pass(time.Second)
+		n.hang("a", true)
+		pass(5 * time.Second) // its second heartbeat has been hanging for a second
 		began := time.Now()
 		w.SetSubscriptions([]string{"x", "y", "x"})
 		w.SetInFlight(3)
@@ -87,7 +88,7 @@ func TestAsk_AServerThatHangsCostsOneRequestTimeout(t *testing.T) {
 		synctest.Wait()
 		first := n.last(t, "/v1/heartbeats")
 		assert.Equal(t, "b", first.host)
-		assert.Equal(t, client.DefaultRequestTimeout, first.at)
+		assert.Equal(t, 5*time.Second+client.DefaultRequestTimeout, first.at)
 		pass(200 * time.Millisecond)
 		body := n.last(t, "/v1/heartbeats").body
 		assert.Equal(t, []string{"x", "y"}, names(body["subscriptions"]), "a change is told soon")

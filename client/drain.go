@@ -133,6 +133,9 @@ func (w *Worker) announce(ctx context.Context, began time.Time, workEnded <-chan
 		case <-ctx.Done():
 		}
 	}
+	if w.opts.NextRunWithin > 0 {
+		w.awaitFirstResult(ctx)
+	}
 	retry := newBackoff(briefRetry)
 	level := slog.LevelWarn
 	for {
@@ -150,6 +153,15 @@ func (w *Worker) announce(ctx context.Context, began time.Time, workEnded <-chan
 		if w.givesUpAfter(err) || !sleep(ctx, max(retry.NextBackOff(), duringBriefOutage(retryAfter(err), began))) {
 			return
 		}
+	}
+}
+
+// awaitFirstResult keeps the notification of a very short run from overtaking its first heartbeat.
+func (w *Worker) awaitFirstResult(ctx context.Context) {
+	select {
+	case <-w.resulted:
+	case <-time.After(time.Until(w.Snapshot().AnsweredAt.Add(time.Second))):
+	case <-ctx.Done():
 	}
 }
 

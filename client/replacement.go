@@ -16,8 +16,8 @@ const (
 	assumedStartWithin = 5 * time.Minute
 	// askAgainAfter is the pause between the requests of a replacement that has to wait.
 	askAgainAfter = time.Second
-	// firstResponseWithin is how long AwaitReplacements waits for a service that has not responded yet.
-	firstResponseWithin = time.Second
+	// leaderWithin is how long AwaitReplacements waits for replicas that run, but have no leader.
+	leaderWithin = 10 * time.Second
 )
 
 // ErrUnconfirmed means that the service could not be reached for the workload's start_within.
@@ -98,21 +98,32 @@ func (s *state) stopIntent(d *Departure) Intent {
 }
 
 // AwaitReplacements waits until no replacement runs one of the worker's subscriptions. Call it before the work starts.
-// It also returns when ctx ends or the worker drains.
+// It also returns when ctx ends or the worker drains, and at once for a job, which gets no replacement.
 //
-// An outage of the service must not keep work from starting. So it waits only a second for the first response, and
-// stops waiting once the responses have ceased for so long that a replacement would have finished its drain.
+// An outage of the service must not keep work from starting. So it gives up when no server responds, or after 10
+// seconds without a leader. It also stops waiting once the responses have ceased for so long that a replacement would
+// have finished its drain.
 func (w *Worker) AwaitReplacements(ctx context.Context) {
-	giveUp := time.NewTimer(firstResponseWithin)
+	if w.opts.NextRunWithin > 0 {
+		return
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	defer context.AfterFunc(w.staying, cancel)()
+	giveUp := time.NewTimer(leaderWithin)
 	defer giveUp.Stop()
-	for logged := false; ; {
+	for logged := false; ctx.Err() == nil; {
 		w.mu.Lock()
 		newest, seen, timeout := w.state.newest, w.state.seen, w.state.timeout
 		w.mu.Unlock()
 		switch {
-		case newest == nil && seen.Err != nil, newest != nil && newest.AwaitsReplacement == nil:
+		case newest == nil && seen.Err != nil && (!isOutage(seen.Err) || !w.replicas.anyIsAlive(ctx)):
+			w.logStartWithoutResponse(ctx)
 			return
-		case newest != nil:
+		case newest == nil:
+		case newest.AwaitsReplacement == nil:
+			return
+		default:
 			giveUp.Reset(time.Until(seen.AnsweredAt.Add(timeout + w.opts.DrainTimeout)))
 			if !logged {
 				logged = true
@@ -122,11 +133,16 @@ func (w *Worker) AwaitReplacements(ctx context.Context) {
 		select {
 		case <-w.resulted:
 		case <-giveUp.C:
-			return
-		case <-w.Draining():
+			w.logStartWithoutResponse(ctx)
 			return
 		case <-ctx.Done():
-			return
 		}
+	}
+}
+
+func (w *Worker) logStartWithoutResponse(ctx context.Context) {
+	if ctx.Err() == nil {
+		w.opts.Logger.Warn("starting without a response from coordsvc; a replacement may still run the same work",
+			"error", w.Snapshot().Err)
 	}
 }

@@ -1,7 +1,10 @@
 package client_test
 
 import (
+	"bytes"
+	"log/slog"
 	"net/http"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -15,7 +18,10 @@ import (
 
 func startOn(t *testing.T, n *network, o client.Options) *client.Worker {
 	t.Helper()
-	o.Servers, o.InstanceID, o.HTTPClient = []string{"http://a"}, "w1", &http.Client{Transport: n}
+	o.InstanceID, o.HTTPClient = "w1", &http.Client{Transport: n}
+	if o.Servers == nil {
+		o.Servers = []string{"http://a"}
+	}
 	w, err := client.Start(t.Context(), o)
 	require.NoError(t, err)
 	t.Cleanup(func() {
@@ -83,7 +89,7 @@ func TestAwaitReplacements_EndsAlsoDuringAnOutage(t *testing.T) {
 	}{
 		"there is none":              {"free", "free", 0},
 		"the connection is refused":  {"down", "down", 0},
-		"the service hangs":          {"hangs", "hangs", time.Second},
+		"the service hangs":          {"hangs", "hangs", 3 * time.Second},
 		"the replacement stops":      {"replaced", "free", 1500 * time.Millisecond},
 		"an outage during the drain": {"replaced", "down", time.Second + 15*time.Second + client.DefaultDrainTimeout},
 	} {
@@ -107,6 +113,56 @@ func TestAwaitReplacements_EndsAlsoDuringAnOutage(t *testing.T) {
 			defer time.AfterFunc(1200*time.Millisecond, func() { act(c.then) }).Stop()
 			startOn(t, n, client.Options{Subscriptions: []string{"s"}}).AwaitReplacements(t.Context())
 			assert.Equal(t, c.want, time.Since(n.began), name)
+		})
+	}
+}
+
+func TestAwaitReplacements_FindsTheLeaderBeforeItGivesUp(t *testing.T) {
+	leaderless := func(r request) (int, any) {
+		if r.path == "/livez" {
+			return http.StatusOK, object{"status": "alive"}
+		}
+		return http.StatusServiceUnavailable, object{"type": "urn:coordsvc:problem:unavailable"}
+	}
+	elected := func(r request) (int, any) {
+		if r.path == "/livez" {
+			return leaderless(r)
+		}
+		return serving(nil)(r)
+	}
+	proxyAlone := func(request) (int, any) { return http.StatusBadGateway, "no upstream" }
+	for name, c := range map[string]struct {
+		// The first two servers hang. third is what the third does at first, and then what it does after 4 seconds.
+		third, then    func(request) (int, any)
+		job            time.Duration
+		least, longest time.Duration
+		warns          bool
+	}{
+		"the third leads":     {third: serving(nil), least: 500 * time.Millisecond, longest: 500 * time.Millisecond},
+		"the third is down":   {least: 3 * time.Second, longest: 3250 * time.Millisecond, warns: true},
+		"a proxy responds":    {third: proxyAlone, least: 3 * time.Second, longest: 3250 * time.Millisecond, warns: true},
+		"a leader is elected": {third: leaderless, then: elected, least: 4 * time.Second, longest: 9 * time.Second},
+		"no leader is elected": {
+			third: leaderless, then: leaderless, least: 10 * time.Second, longest: 10 * time.Second, warns: true,
+		},
+		"a job": {third: leaderless, job: time.Hour},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			n := newNetwork()
+			n.hang("a", true)
+			n.hang("b", true)
+			n.set("c", c.third)
+			defer time.AfterFunc(4*time.Second, func() { n.set("c", c.then) }).Stop()
+			var log bytes.Buffer
+			w := startOn(t, n, client.Options{
+				Servers: []string{"http://a", "http://b", "http://c"}, Subscriptions: []string{"s"}, NextRunWithin: c.job,
+				Logger: slog.New(slog.NewTextHandler(&log, nil)),
+			})
+			w.AwaitReplacements(t.Context())
+			assert.WithinRange(t, time.Now(), n.began.Add(c.least), n.began.Add(c.longest), name)
+			w.Abandon()
+			<-w.Done()
+			assert.Equal(t, c.warns, strings.Contains(log.String(), "starting without a response"), name)
 		})
 	}
 }

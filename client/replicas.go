@@ -160,34 +160,73 @@ func requestWithFailover[T any](ctx context.Context, r *replicas, p requestTimeo
 }
 
 // longPollTwoServers sends a long poll to two servers, and returns the first response. So a server that begins to hang
-// delays nothing. The other request ends by itself, because cancelling it would close its connection.
+// delays nothing.
 func longPollTwoServers[T any](ctx context.Context, r *replicas, hold time.Duration, do call) (*T, error) {
+	response, err := race[T](ctx, r, raceRules{servers: 2, limit: r.timeout + hold}, do)
+	if isOutage(err) && ctx.Err() == nil {
+		r.skipCurrent() // otherwise a third server would never be tried
+	}
+	return response, err
+}
+
+// headStart is how long a server has to respond to requestAll before the next one is asked too.
+const headStart = 250 * time.Millisecond
+
+// requestAll is like request, but a server that hangs delays the next one only briefly.
+func requestAll[T any](ctx context.Context, r *replicas, do call) (*T, error) {
+	return race[T](ctx, r, raceRules{servers: len(r.servers), limit: r.timeout, headStart: headStart}, do)
+}
+
+// anyIsAlive reports whether any server is a running replica, which need not have a leader.
+func (r *replicas) anyIsAlive(ctx context.Context) bool {
+	_, err := race[rest.Liveness](ctx, r, raceRules{servers: len(r.servers), limit: min(r.timeout, time.Second)},
+		func(ctx context.Context, at *rest.Client) (*http.Response, error) { return at.GetLivez(ctx) })
+	return err == nil
+}
+
+// raceRules says how many servers a request goes to, and how long each has to respond. The next server is asked after
+// headStart, or as soon as one has failed.
+type raceRules struct {
+	servers          int
+	limit, headStart time.Duration
+}
+
+// race sends a request to several servers, and returns the first response. The other requests end by themselves,
+// because cancelling one would close its connection.
+func race[T any](ctx context.Context, r *replicas, rules raceRules, do call) (*T, error) {
 	type result struct {
 		at       int64
 		response *T
 		err      error
 	}
 	first := r.current.Load()
-	count := min(int64(len(r.servers)), 2)
+	count := int64(min(len(r.servers), rules.servers))
 	results := make(chan result, count)
-	for i := range count {
-		go func() {
-			at := (first + i) % int64(len(r.servers))
-			response, err := requestOne[T](ctx, r.servers[at], r.timeout+hold, do)
-			results <- result{at, response, err}
-		}()
-	}
 	var failed error
-	for range count {
-		got := <-results
-		if !isOutage(got.err) {
-			r.current.Store(got.at)
-			return got.response, got.err
+	for asked, ended := int64(0), int64(0); ended < count; {
+		var askNext <-chan time.Time
+		if asked < count {
+			at := (first + asked) % int64(len(r.servers))
+			go func() {
+				response, err := requestOne[T](ctx, r.servers[at], rules.limit, do)
+				results <- result{at, response, err}
+			}()
+			asked++
+			askNext = time.After(rules.headStart)
 		}
-		failed = errors.Join(failed, r.outageAt(got.at, got.err))
-	}
-	if ctx.Err() == nil {
-		r.skipCurrent() // otherwise a third server would never be tried
+		if asked < count && rules.headStart == 0 {
+			continue
+		}
+		select {
+		case <-askNext:
+		case got := <-results:
+			if !isOutage(got.err) {
+				r.current.Store(got.at)
+				return got.response, got.err
+			}
+			failed = errors.Join(failed, r.outageAt(got.at, got.err))
+			ended++
+		}
 	}
 	return nil, failed
 }

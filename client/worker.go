@@ -31,7 +31,7 @@ type Worker struct {
 // signals has the channels that a worker's goroutines wait on.
 type signals struct {
 	// wake triggers a heartbeat, answered signals a new response to the callbacks, and claimed wakes awaitClaims.
-	// resulted wakes AwaitReplacements after a response or an error.
+	// resulted signals a heartbeat's response or error to AwaitReplacements, or to the drain of a job.
 	wake, answered, claimed, resulted chan struct{}
 	// ended is closed when OnDrain has returned. announced is closed when the service has acknowledged the shutdown, or
 	// no longer needs to. done is closed when the worker has stopped.
