@@ -202,7 +202,7 @@ compose-check: # Check docker-compose.yml, the balancer's configuration and the 
 
 .PHONY: kubernetes-check
 kubernetes-check: # The manifests, the guide, rollouts and failovers on a real control plane
-	scripts/install postgresql openssl procps curl consul kubernetes kubernetes-tools golangci-lint
+	scripts/install postgresql openssl procps curl jq consul kubernetes kubernetes-tools golangci-lint
 	cd $(TOOLS)/kubernetes && "$$OLDPWD/$(BIN)/golangci-lint" run ./...
 	$(GO) -C $(TOOLS)/kubernetes test -shuffle=on -count=1 -parallel 3 -timeout 30m ./...
 	TIMED=yes $(GO) test -tags e2e,engines,kubernetes -count=1 -v -timeout 30m -run OnKubernetes ./test/e2e

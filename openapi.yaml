@@ -6928,6 +6928,7 @@ components:
         worker_end: {type: string, description: 'In `run.failed`, if the worker''s process has ended: `crashed` or `stale`. More may be added.'}
         verdict: {type: string, description: 'In `rollout.judged`: `complete`, `failing` or `abandoned`. More may be added.'}
         crash_loop: {type: boolean, description: 'True in a `subscription.orphaned` about workers that keep crashing.'}
+        repeat: {type: integer, minimum: 1, description: 'The number of a repeat of `orphan.detected`, whose orphans nobody has taken. Only webhooks get repeats.'}
         swings: {type: integer, minimum: 0, description: 'The number of recoveries from staleness, in `peer.flapping`.'}
         identity: {type: string, description: 'In `leader.changed`.'}
         previous_identity: {type: string, description: 'The previous leader, in `leader.changed`.'}

@@ -29,6 +29,7 @@ func (c *Coordinator) Claim(
 		idField{"/group", r.Group}); err != nil {
 		return claim, false, err
 	}
+	c.monitor.HeardRequestForWork(r.Group)
 	done, err := commit(ctx, c, r.Group, func(d *state.Draft) (createResult[query.Claim], error) {
 		given, is, refused := c.rules.Takeover().Claim(d,
 			model.SubscriptionKey{Group: r.Group, Subscription: r.Subscription}, r.InstanceID)

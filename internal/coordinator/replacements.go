@@ -15,6 +15,7 @@ func (c *Coordinator) Replace(ctx context.Context, k model.PeerKey, subs []strin
 	if err := c.opts.Limits.CheckReplacement(k, subs); err != nil {
 		return model.ReplacementDecision{}, err
 	}
+	c.monitor.HeardRequestForWork(k.Group)
 	return commit(ctx, c, k.Group, func(d *state.Draft) (model.ReplacementDecision, error) {
 		d.QuietUntil = c.monitor.GraceUntil(d.Now)
 		decision, refused := c.rules.Takeover().Replace(d, k, subs)

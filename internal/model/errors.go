@@ -35,7 +35,8 @@ var (
 	// ErrServed means that a healthy peer already runs the subscription. See ClaimRefusedError.
 	ErrServed = errors.New("the subscription is already run")
 	// ErrClaimDelayed means that the subscription cannot be claimed yet. See ClaimRefusedError.
-	ErrClaimDelayed = errors.New("it is paused or resting, its former owner flaps, or its group is in mass staleness")
+	ErrClaimDelayed = errors.New(
+		"it is paused or resting, its former owner flaps or may only be cut off, or its group is in mass staleness")
 	// ErrEnded means that the claim, orphan or assignment has already ended.
 	ErrEnded = errors.New("has ended")
 	// ErrClaimantUnfit rejects a claim by a peer that is draining, terminated or stale.

@@ -149,6 +149,8 @@ type EventData struct {
 	InFlightCount *int64          `json:"in_flight_count,omitempty"`
 	Metadata      json.RawMessage `json:"metadata,omitempty"`
 	OrphanIDs     []string        `json:"orphan_ids,omitempty"`
+	// Repeat numbers the repeats of an orphan.detected whose orphans nobody has taken. It is 0 in the first event.
+	Repeat int `json:"repeat,omitempty"`
 	// Claimant and Resolution are set in orphan.claimed and orphan.resolved.
 	Claimant     string     `json:"claimant,omitempty"`
 	Resolution   Resolution `json:"resolution,omitempty"`

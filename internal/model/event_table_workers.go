@@ -95,12 +95,13 @@ func workerEvents() []EventSpec {
 		{
 			Type: EventOrphanDetected, Tone: ToneAttention, Sentence: "{worker} left {uncovered} without a worker.",
 			Meaning: "Subscriptions have no healthy worker, because their worker is leaving, is stale or has " +
-				"dropped them. The event is repeated if a claim expires.",
+				"dropped them. The event is repeated if a claim expires. While a replacement could start, webhooks " +
+				"also get it again with `repeat`, at intervals that grow from a minute to an hour.",
 			Action: "It also fires in every deploy, and with the `cause` `draining` the old worker is still " +
 				"running. So start the work in `uncovered` only with `coordsvc agent --replacement`, or " +
 				"in a worker that claims it.",
 			Keys: "group instance_id epoch cause intent subscriptions uncovered covered_by deadline " +
-				"last_seen orphan_ids",
+				"last_seen orphan_ids (repeat)",
 			NotEmpty: "uncovered",
 		},
 		{

@@ -34,8 +34,9 @@ func (m *Monitor) expireClosedLifelines(d *state.Draft) {
 		p := d.Peers.Get(name)
 		sameProcess := p != nil && !p.StartedAt.After(closedAt)
 		// An open held heartbeat shows that the process lives.
-		if sameProcess && m.TrustsLifelines(&d.State, p.Group) && !m.Held.has(name) {
-			m.Presence.Expire(name, closedAt.Add(lastHeartbeatGrace))
+		if sameProcess && m.TrustsLifelines(&d.State, p.Group) && !m.Held.has(name) &&
+			m.Presence.Expire(name, closedAt.Add(lastHeartbeatGrace)) {
+			m.cuts.exited[name] = true
 		}
 		m.lifelines.Remove(name)
 	}

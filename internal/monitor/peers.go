@@ -23,6 +23,9 @@ func (m *Monitor) track(v *state.State, name string, p *state.Peer) {
 func (m *Monitor) Record(v *state.State, now time.Time, name string, hb *model.Heartbeat) presence.Arrival {
 	settings := m.rules.Settings(v, hb.Group)
 	a := m.Presence.Record(now, name, hb, settings.HeartbeatTimeout, hb.OverBus)
+	if !a.TooOld {
+		m.recordHearing(hb, now)
+	}
 	m.RecordTypos(hb.Key(), hb.Typos)
 	if a.Newest {
 		m.updateProgressTimer(name, hb, settings.StuckAfter, a.Progressed)

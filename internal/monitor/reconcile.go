@@ -45,6 +45,7 @@ func (m *Monitor) Reconcile(d *state.Draft) {
 	d.UnheardUntil = m.afterRestart(d.Now, m.rules.ShortestTimeout())
 	d.Heard = m.Presence.LastSeen
 	d.Disconnected = m.isDisconnected
+	m.updateCuts(d)
 	m.scales.updateWeights(d)
 	unrecorded := takeover.MarkDelivered(d, m.delivered.take())
 	m.delivered.add(unrecorded...)
@@ -73,6 +74,7 @@ func (m *Monitor) Reconcile(d *state.Draft) {
 		}
 	}
 	m.rules.Reconcile(d) // the timeouts have marked more records as dirty
+	m.rules.RepeatOrphans(d)
 	notify.ForgetEvents(d, m.opts.JournalSize)
 	audit.ForgetOldest(d, m.opts.AuditSize)
 }
@@ -132,6 +134,7 @@ type timeoutBatch struct {
 
 // expirePeers applies the expired heartbeat timeouts, group by group, until the ledger entry is full.
 func (m *Monitor) expirePeers(d *state.Draft) {
+	defer m.recordCuts(d)
 	m.interruptions.recordExpiry(d.Now)
 	byGroup := map[string][]string{}
 	excuses := timeoutExtender{Monitor: m, d: d}
@@ -180,7 +183,8 @@ func sortByBacklog(batches []timeoutBatch) {
 
 // expirePeer applies one peer's timeout, unless a heartbeat has arrived since it expired.
 func (m *Monitor) expirePeer(d *state.Draft, name string) {
-	p := d.Peers.Get(name)
+	p, hasExited := d.Peers.Get(name), m.cuts.exited[name]
+	delete(m.cuts.exited, name)
 	// This ledger entry has removed the peer, or has applied a heartbeat from it.
 	if p == nil || p.LastSeen.Equal(d.Now.UTC()) {
 		return
@@ -190,6 +194,13 @@ func (m *Monitor) expirePeer(d *state.Draft, name string) {
 	}
 	if at, broken := m.breaks.brokenSince(name); broken && p.Placement != nil && !p.Gone() {
 		peers.RecordDisconnect(d, p, at)
+	}
+	switch {
+	case p.Gone():
+	case hasExited:
+		peers.RecordClosedLifeline(d, d.Peers.Get(name))
+	default:
+		m.suspectCut(d, p)
 	}
 	m.rules.Peers().ExpirePeer(d, name, m.Presence.LastSeen(name))
 }

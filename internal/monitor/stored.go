@@ -46,6 +46,9 @@ func (m *Monitor) updatePeer(d *state.Draft, name string) {
 		m.Presence.Remove(name)
 		m.Progress.Remove(name)
 		m.typos.remove(name)
+		if group := state.GroupOf(name); d.Peers.CountIn(group) == 0 {
+			m.hearings.forget(state.CutScope{Group: group})
+		}
 		return
 	}
 	if p.Status == model.StatusTerminated && p.Since.Equal(d.Now) {

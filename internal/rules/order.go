@@ -90,6 +90,13 @@ func (r *Rules) Reconcile(d *state.Draft) {
 	}
 }
 
+// RepeatOrphans announces again the orphans that nobody has taken. Call it after the ledger entry's last Reconcile.
+func (r *Rules) RepeatOrphans(d *state.Draft) {
+	if !d.Full() {
+		takeover.RepeatDetected(d, r.Notify().Repeat)
+	}
+}
+
 // reconcilePeers updates the assignments, crashes, alarms, directives and conflicts of changed peers.
 func (r *Rules) reconcilePeers(d *state.Draft) {
 	for m := range d.DirtyPeers() {
@@ -109,6 +116,7 @@ func (r *Rules) reconcilePeer(d *state.Draft, m state.DirtyPeer, p *state.Peer) 
 		takeover.CompleteAssignments(d, p)
 	}
 	takeover.ExpirePlanned(d, m.Name, p)
+	takeover.ScheduleRepeat(d, p)
 	peers.UpdateAlarms(d, m.Name, p)
 	outages.NoteIdleCrash(d, p)
 	notify.ForgetWithheld(d, m.Name)

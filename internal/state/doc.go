@@ -65,6 +65,7 @@
 //	secret/bus-outage/  since when the bus has been unavailable
 //	secret/bus-trouble/ the alarm about that, which spans outages that follow each other closely
 //	secret/store-alarm/ the alarm about a store that is filling up
+//	secret/cut/         a silence that all workers of a transport, or of a placed group, have shared
 //	secret/suspension/  for how long crash detection has been suspended
 //	secret/journal/     the newest entry that has lost events
 //	secret/features/    the features in use: see feature_list.go

@@ -11,6 +11,7 @@ import (
 // stay queued for the next.
 type dirty struct {
 	outageQueues
+	repeatQueue
 
 	// dirtyOrphans queues the orphans that the rules must check again. A peer's name as the key stands for all its
 	// orphans. The peer's name joined with a subscription stands for one orphan.
@@ -213,8 +214,8 @@ func (d *Draft) EnqueueAll() {
 		if p.Episode != nil || len(p.Drops) > 0 {
 			d.dirtyOrphans.Insert(name)
 		}
-		// Older releases store no alarm record for such a peer, so the rules may have to create one.
-		if p.Overdue || p.Stuck != nil {
+		// Open orphans need their repeats. Older releases store no alarm record for an overdue or stuck peer.
+		if p.HasOrphans() || p.Overdue || p.Stuck != nil {
 			d.EnqueuePeer(name, nil)
 		}
 	}

@@ -167,6 +167,19 @@ func (d *Draft) Emit(t model.EventType, data model.EventData) {
 	d.eventBytes += len(text) + 32*len(to) + 48*min(len(to), 1) + 2*len(d.alarmKeys[len(d.alarmKeys)-1].Group)
 }
 
+// TransientEvent returns an event that the journal does not get, and a key that sorts it after the ledger entry's other
+// events.
+func (d *Draft) TransientEvent(t model.EventType, data model.EventData) (_ *model.Event, eventKey string) {
+	const afterEmitted = 900_000
+	d.idsIssued++
+	index := afterEmitted + d.idsIssued
+	data.Epoch = d.Epoch
+	return &model.Event{
+		ID: fmt.Sprintf("evt_%d_%d", d.Number, index), Type: t, Data: data,
+		Timestamp: d.Now.UTC().Truncate(time.Microsecond),
+	}, EventKey(d.Number, index)
+}
+
 // recordEvents adds the emitted events to the journal.
 func (d *Draft) recordEvents(events []Event) {
 	put(d, &d.Events.Table, SortableUint(d.Number), &EntryEvents{events})

@@ -37,6 +37,8 @@ type Peer struct {
 	NextTimeout  *NextTimeout  `json:"next_timeout,omitempty"`
 	// DisconnectedAt is when the peer's long-poll connection closed before its last timeout, or zero.
 	DisconnectedAt time.Time `json:"disconnected_at,omitzero"`
+	// LifelineClosed is true if the peer has timed out because its lifeline had closed. Its next heartbeat clears that.
+	LifelineClosed bool `json:"lifeline_closed,omitempty"`
 	// DirectIncarnation is the incarnation whose newest lifeline, the connection that reveals a crash, reached the
 	// service without a proxy. It is stored because a lifeline can outlast a leader.
 	DirectIncarnation string `json:"direct_incarnation,omitempty"`

@@ -67,6 +67,8 @@ type Orphan struct {
 	// Dropped is true if the peer is healthy, but no longer serves the subscription. Events then give "dropped" as the
 	// cause.
 	Dropped bool `json:"dropped,omitempty"`
+	// WasCutOff is true if the same process has returned from a Cut, so that the work has probably never stopped.
+	WasCutOff bool `json:"was_cut_off,omitempty"`
 }
 
 // CauseOf returns why an orphaned subscription lost its owner.

@@ -28,8 +28,6 @@ type Fleet struct {
 	// GatherUntil is set after the store was emptied or restored, while running workers have time to send a heartbeat.
 	// Read it with State.OwnerUnknownUntil.
 	GatherUntil time.Time `json:"gather_until,omitzero"`
-	// ReturnsUntil is set when the first worker of a silent group returns. Until then, the others keep their work.
-	ReturnsUntil time.Time `json:"returns_until,omitzero"`
 	// NewestVersion is the version label of the worker that joined last.
 	NewestVersion string `json:"newest,omitempty"`
 	// Due is when the next of the fleet's waiting periods ends, or zero.
@@ -71,10 +69,4 @@ func (d *Draft) PutFleet(group string, f *Fleet) {
 func (t *Fleets) Gathering(group string) bool {
 	f := t.Get(group)
 	return f != nil && !f.GatheringSince.IsZero()
-}
-
-// AwaitsReturns reports whether a group that was silent still waits for more of its workers to return.
-func (t *Fleets) AwaitsReturns(group string) bool {
-	f := t.Get(group)
-	return f != nil && !f.ReturnsUntil.IsZero()
 }

@@ -29,6 +29,7 @@ type State struct {
 	BusOutages  BusOutages
 	BusAlarms   BusAlarms
 	Suspensions Suspensions
+	Cuts        Cuts
 	ClaimTables
 	Events      Events
 	JournalCuts JournalCuts
@@ -111,7 +112,7 @@ func New() State {
 		Terms: newTermLog(), Audit: newAudit(), Logouts: newLogoutLog(), PeerAlarms: newPeerAlarms(),
 		StoreAlarms: newStoreAlarms(), Refusals: newRefusals(), BusOutages: newBusOutages(),
 		BusAlarms: newBusAlarms(), Suspensions: newSuspensions(), Jobs: newJobs(),
-		Outages: newOutages(), Staffings: newStaffings(),
+		Outages: newOutages(), Staffings: newStaffings(), Cuts: newCuts(),
 		Credentials: newCredentials(), keysInUse: map[string]bool{}, Features: newFeatureLog(), featuresChanged: true,
 		JournalCuts: newJournalCuts(), Crashes: newCrashStreaks(), WatchedTables: newWatchedTables(),
 		RolloutLogs: newTable[RolloutLog](extensionPrefix+"rollout-log", timesStay),
@@ -150,7 +151,7 @@ func (s *State) tables() []*anyTable {
 		&s.Features.anyTable, &s.PeerAlarms.anyTable, &s.Checkpoints.anyTable, &s.JournalCuts.anyTable,
 		&s.FormerValues.anyTable, &s.EarlierFormerValues.anyTable, &s.CheckpointAlarms.anyTable,
 		&s.WatchedRuns.anyTable, &s.WatchedRollouts.anyTable, &s.WatchedVersions.anyTable, &s.RolloutLogs.anyTable,
-		&s.Outages.anyTable,
+		&s.Outages.anyTable, &s.Cuts.anyTable,
 	}
 }
 

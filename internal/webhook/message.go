@@ -179,7 +179,11 @@ func describeEvent(e *model.Event) (sentence, cause string) {
 	case model.EventRunFailed:
 		return describeBadRuns(d), clip(d.Detail, maxMessageDetail)
 	case model.EventOrphanDetected, model.EventOrphanEscalated:
-		return describeOrphans(d), peer + " " + describeCause(d) + "."
+		cause = peer + " " + describeCause(d) + "."
+		if d.Repeat > 0 {
+			cause += " This is a repeat, because nobody has taken the work."
+		}
+		return describeOrphans(d), cause
 	case model.EventRolloutJudged:
 		version := clipName(cmp.Or(d.Version, "the new workers"))
 		return fmt.Sprintf("The rollout of %s %s is %s.", version, inGroup(d), d.Verdict),

@@ -14,7 +14,7 @@ on_path() {
 has_package() {
 	case $1 in
 	amqp-tools) on_path amqp-publish ;;
-	curl | haproxy | nginx | npm | openssl | pgbouncer | redis-server | rpm | shellcheck) on_path "$1" ;;
+	curl | haproxy | jq | nginx | npm | openssl | pgbouncer | redis-server | rpm | shellcheck) on_path "$1" ;;
 	# The same browser without its windows takes a quarter less processor time.
 	chromium-headless-shell) on_path "$1" chromium chromium-browser google-chrome google-chrome-stable ;;
 	default-jdk-headless) on_path javac ;;

@@ -3,6 +3,7 @@ package sim
 import (
 	"fmt"
 	"maps"
+	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -100,4 +101,61 @@ func TestScenarioAWorkerThatWasRestartedDuringACutWaitsForTheOthers(t *testing.T
 		f.checkServed()
 		assert.Subset(t, f.runningTokens(), kept)
 	})
+}
+
+// The workers are those of the package, and return at their own pace.
+func TestACutOfThePathTakesNoWorkFromALivingWorker(t *testing.T) {
+	eachSeed(t, 32, func(t *testing.T, seed uint64) uint64 {
+		t.Helper()
+		const usualTimeout = 15 * time.Second
+		f := newFleet(t, seed, 9, func(w *model.Workload) { w.HeartbeatTimeout = new(usualTimeout) })
+		f.realShare = 100
+		for i := range 2 + f.rnd.IntN(3) {
+			f.spawn(fmt.Sprint("w", i), "old")
+			f.pass(time.Duration(f.rnd.IntN(1000)) * time.Millisecond)
+		}
+		f.pass(time.Minute + time.Duration(f.rnd.IntN(5000))*time.Millisecond)
+		before, owners := f.runningTokens(), f.living()
+		require.Len(t, before, 9)
+		for _, p := range owners {
+			p.real.link.setRefuses(true)
+		}
+		f.pass(5*time.Second + time.Duration(f.rnd.IntN(55_000))*time.Millisecond)
+		for _, p := range owners {
+			p.real.link.setRefuses(false)
+			f.passFinely(time.Duration(f.rnd.IntN(2000)) * time.Millisecond)
+		}
+		f.pass(time.Minute)
+		f.checkServed()
+		assert.Equal(t, before, f.runningTokens())
+		f.end()
+		return unrepeatable
+	})
+}
+
+func TestScenarioWorkersOfASilentGroupGetOneTimeoutWhoeverIsHeardFirst(t *testing.T) {
+	for name, isHeardFirst := range map[string]func(*fleet){
+		"a worker that is just in time": func(f *fleet) {
+			f.pass(timeout * 6 / 10)
+			f.processes[0].cut = false
+		},
+		"a new worker": func(f *fleet) {
+			f.pass(2 * timeout)
+			f.spawn("new", "old")
+		},
+	} {
+		scenario(t, 2, 4, defaults, func(t *testing.T, f *fleet) {
+			late := f.processes[1]
+			kept := slices.Collect(maps.Keys(late.running))
+			f.processes[0].cut, late.cut = true, true
+			isHeardFirst(f)
+			f.pass(timeout * 9 / 10)
+			for _, sub := range kept {
+				assert.False(t, f.leaderView().Placements.LookUp("g", sub).Owned(), name)
+			}
+			f.processes[0].cut, late.cut = false, false
+			f.pass(time.Minute)
+			f.checkServed()
+		})
+	}
 }

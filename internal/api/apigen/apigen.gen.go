@@ -1080,6 +1080,9 @@ type EventData struct {
 	ProgressAt *time.Time `json:"progress_at,omitempty"`
 	Reason     *string    `json:"reason,omitempty"`
 
+	// Repeat The number of a repeat of `orphan.detected`, whose orphans nobody has taken. Only webhooks get repeats.
+	Repeat *int `json:"repeat,omitempty"`
+
 	// Resolution With `recovered`, its worker came back. With `taken_over`, a healthy worker serves it. With `dismissed` or `paused`,
 	// an operator did that. With `removed`, its worker was forgotten. With `retired`, it is no longer declared or
 	// offered.

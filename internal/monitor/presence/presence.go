@@ -190,13 +190,16 @@ func (p *Presence) Record(
 	return a
 }
 
-// Expire makes a peer time out now, unless a heartbeat has arrived after silentSince.
-func (p *Presence) Expire(name string, silentSince time.Time) {
+// Expire makes a peer time out now, unless a heartbeat has arrived after silentSince. It reports whether it did.
+func (p *Presence) Expire(name string, silentSince time.Time) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if s := p.peers[name]; s != nil && !s.lastSeen.After(silentSince) {
-		p.timeouts.Expire(&s.timer)
+	s := p.peers[name]
+	if s == nil || !s.timer.Running() || s.lastSeen.After(silentSince) {
+		return false
 	}
+	p.timeouts.Expire(&s.timer)
+	return true
 }
 
 // SetConnected records whether a peer has an open connection for long polls.

@@ -301,7 +301,8 @@ func applyVerdict(d *state.Draft, r *state.Rollout, changes []state.RunChange) {
 	switch gone := d.Now.Sub(r.LostAt); {
 	case j.isComplete():
 		endRollout(d, r, state.RolloutComplete, r.MovedAt)
-	case (!r.FailingSince.IsZero() || !mayReturn && gone >= state.SteadyAfter) && j.isRolledBack():
+	case (!r.FailingSince.IsZero() || !mayReturn && gone >= state.SteadyAfter) && j.isRolledBack() &&
+		d.CutOfTransport(r.Group) == nil:
 		r.RolledBack = true
 		abandonRollout(d, r, j.describeRollback())
 	case !mayReturn && gone >= givenUpAfter:

@@ -48,7 +48,10 @@ func (t *Problem) describeOutages(s *state.State, now time.Time, group string) {
 		}
 		part.Since = some[0].Since
 		words.describe(&part, s, now, some)
-		if part.Rollout == 0 && t.Rollout == 0 && words.cause != state.JobInTrouble && words.cause != state.SharedID {
+		switch {
+		case words.cause == state.JobInTrouble, words.cause == state.SharedID:
+		case words.cause != state.CrashLoop && words.cause != state.KeepsStopping && part.describeCut(s, now, group):
+		case part.Rollout == 0 && t.Rollout == 0:
 			part.describeBadRollout(s, now, group)
 		}
 		t.Parts = append(t.Parts, part)

@@ -110,6 +110,8 @@ func (t *Problem) findCause(s *state.State, now time.Time, group string) {
 	switch t.Event { //nolint:exhaustive // the others have their cause
 	case model.EventSubscriptionUnserved, model.EventSubscriptionOrphaned:
 		t.describeOutages(s, now, group)
+	case model.EventSubscriptionUnderstaffed:
+		t.describeCut(s, now, group)
 	case model.EventRolloutFailing:
 		t.describeFailingRun(s, s.Rollouts.Failing(group))
 	case model.EventSubscriptionStalled:

@@ -2,6 +2,7 @@ package outages
 
 import (
 	"cmp"
+	"slices"
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
@@ -15,12 +16,16 @@ import (
 //	a crash, a freeze or a drop    ten minutes
 //	orderly, and longer than the   a minute
 //	run before it
+//
+// A silence that all workers have shared is no stop, if the same process returns.
 
 const (
 	// enoughStops is how many stops can raise the alarm together. Two happen in any deploy with a rollback.
 	enoughStops = 3
 	// longestStop limits the stops that add up, because a longer one is an outage of its own, or a job's rest.
 	longestStop = 10 * time.Minute
+	// maxSampledOrphans limits the search for a stop, because each worker that shares a subscription leaves an orphan.
+	maxSampledOrphans = 200
 )
 
 func sumEndsAfter(inOrder bool) time.Duration {
@@ -33,7 +38,11 @@ func sumEndsAfter(inOrder bool) time.Duration {
 // addUp records the beginning and the end of a stop.
 func (r *review) addUp(w *work) {
 	if w.left == nil && !r.StoppedAt.IsZero() {
-		r.endStop(r.d.Now, r.runBeforeStop())
+		if r.wasOnlyCutOff() {
+			r.StoppedAt = time.Time{}
+		} else {
+			r.endStop(r.d.Now, r.runBeforeStop())
+		}
 	}
 	if w.left != nil && r.StoppedAt.IsZero() {
 		stoppedAt := model.Later(w.left.StoppedAt(), r.ResumedAt).UTC()
@@ -54,6 +63,14 @@ func (r *review) addUp(w *work) {
 		return
 	}
 	r.Stops = state.Stops{} // the orphans have a first stop
+}
+
+// wasOnlyCutOff reports whether the work's last worker has returned from a silence that all workers have shared.
+func (r *review) wasOnlyCutOff() bool {
+	all := r.d.OrphansOfSubscription(r.Group, r.Subscription, func(state.OrphanRef) bool { return true })
+	return slices.ContainsFunc(all.First(maxSampledOrphans), func(o state.OrphanRef) bool {
+		return o.WasCutOff && !cmp.Or(o.ResolvedAt, r.d.Now).Before(r.StoppedAt)
+	})
 }
 
 func (r *review) runBeforeStop() time.Duration { return r.StoppedAt.Sub(r.ResumedAt) }
@@ -83,11 +100,10 @@ func (r *review) endStop(at time.Time, run time.Duration) {
 
 // recallStop adds the stop before the one that begins at the given time. It has no record but its orphan.
 func (r *review) recallStop(next time.Time) {
-	const sampled = 200 // of the workers that share a subscription, all but the last leave an orphan without a stop
 	isResolved := func(o state.OrphanRef) bool { return o.State == model.OrphanResolved }
-	for _, o := range r.d.OrphansOfSubscription(r.Group, r.Subscription, isResolved).First(sampled) {
+	for _, o := range r.d.OrphansOfSubscription(r.Group, r.Subscription, isResolved).First(maxSampledOrphans) {
 		hasResumed := o.Resolution == model.ResolvedTakenOver || o.Resolution == model.ResolvedRecovered
-		if !hasResumed || next.Sub(o.ResolvedAt) >= model.FlappingWindow {
+		if !hasResumed || o.WasCutOff || next.Sub(o.ResolvedAt) >= model.FlappingWindow {
 			return
 		}
 		resumedAt := o.ResolvedAt
@@ -119,7 +135,7 @@ func (r *review) keepsStopping() bool {
 		return false
 	case r.Count >= enoughStops && missing <= 0, r.Cause == state.KeepsStopping && !r.hasNewSettings():
 		return true
-	case r.StoppedAt.IsZero():
+	case r.StoppedAt.IsZero(), r.d.Cuts.Explain(r.d.Peers.LookUp(r.Group, r.Worker)):
 		return false
 	}
 	needed := max(missing, r.shortestCounted(r.runBeforeStop()))

@@ -115,6 +115,7 @@ func (r Rules) countEnd(d *state.Draft, streak *state.CrashStreak, end *state.Pr
 	case state.CameBack:
 		if last.Process == end.Process {
 			withdrawLastCrash(streak)
+			streak.Loop = streak.Loop && streak.Count >= state.LoopCrashes
 		}
 	case state.EndedInOrder:
 		stillLoops := streak.IsLoop() && d.Now.Sub(last.EndedAt) < r.Timeout(d, streak.Group)+state.SteadyAfter
@@ -123,7 +124,7 @@ func (r Rules) countEnd(d *state.Draft, streak *state.CrashStreak, end *state.Pr
 			*streak = state.CrashStreak{Group: streak.Group, Subscription: streak.Subscription}
 		}
 	case state.Crashed:
-		ranTogether := !isLater || end.BeganAt.Before(last.EndedAt)
+		ranTogether := !isLater || end.BeganAt.Before(last.EndedAt) || fellSilentWith(d, streak, end)
 		hidesLoop := end.OfReplacement && streak.IsLoop() && !last.OfReplacement
 		switch {
 		case ranTogether, hidesLoop:

@@ -124,7 +124,7 @@ func orphanDropped(d *state.Draft, p *state.Peer, subs []string) {
 			ID: d.ID("orp"), Subscription: sub, State: model.OrphanOpen, OpenedAt: d.Now.UTC(), Dropped: true,
 		})
 	}
-	d.Emit(model.EventOrphanDetected, orphanData(d, p, subs))
+	d.Emit(model.EventOrphanDetected, OrphanData(d, p, subs))
 }
 
 // archiveResolvedOrphans updates the orphans of a healthy peer. It resolves each orphan that the peer serves again, and

@@ -63,9 +63,9 @@ func (r Rules) markDeparted(d *state.Draft, p *state.Peer, as model.Status, even
 	putPeer(d, p)
 	open := orphanedSubscriptions(a, model.OrphanOpen)
 	if found {
-		d.Emit(model.EventOrphanDetected, orphanData(d, p, orphanedSubscriptions(a, "")))
+		d.Emit(model.EventOrphanDetected, OrphanData(d, p, orphanedSubscriptions(a, "")))
 	} else if escalates && len(open) > 0 {
-		d.Emit(model.EventOrphanEscalated, orphanData(d, p, open))
+		d.Emit(model.EventOrphanEscalated, OrphanData(d, p, open))
 	}
 }
 
@@ -78,7 +78,7 @@ func reviseEpisode(d *state.Draft, p *state.Peer, subs []string) {
 	found := addOrphans(d, p, subs)
 	putPeer(d, p)
 	if found {
-		d.Emit(model.EventOrphanDetected, orphanData(d, p, orphanedSubscriptions(p.Episode, "")))
+		d.Emit(model.EventOrphanDetected, OrphanData(d, p, orphanedSubscriptions(p.Episode, "")))
 	}
 }
 
@@ -143,11 +143,11 @@ func orphanedSubscriptions(a *state.Episode, in model.OrphanState) (subs []strin
 
 // RepeatOrphanDetected repeats orphan.detected for one of a peer's open orphans.
 func RepeatOrphanDetected(d *state.Draft, p *state.Peer, sub string) {
-	d.Emit(model.EventOrphanDetected, orphanData(d, p, []string{sub}))
+	d.Emit(model.EventOrphanDetected, OrphanData(d, p, []string{sub}))
 }
 
-// orphanData builds the payload of an orphan event about some of a peer's subscriptions.
-func orphanData(d *state.Draft, p *state.Peer, subs []string) model.EventData {
+// OrphanData builds the payload of an orphan event about some of a peer's subscriptions.
+func OrphanData(d *state.Draft, p *state.Peer, subs []string) model.EventData {
 	data := model.EventData{
 		Group: p.Group, InstanceID: p.ID, Cause: model.CauseDropped, Subscriptions: subs, Uncovered: []string{},
 		Intent: p.Episode.Intent, Deadline: model.OptionalTime(p.Episode.Deadline),
@@ -224,10 +224,12 @@ func (r Rules) makeHealthy(d *state.Draft, p *state.Peer, event model.EventType)
 	if from != model.StatusStale {
 		p.Retiring = nil
 	}
+	wasCutOff := excuseSilence(d, p)
 	p.Serves = servedSubscriptions(p)
 	p.Status = model.StatusHealthy
 	p.Since = d.Now.UTC()
 	p.SilentSince = time.Time{}
+	p.LifelineClosed = false
 	p.WorkFinished = false
 	p.Overdue = false
 	p.HandsOver = false
@@ -235,7 +237,7 @@ func (r Rules) makeHealthy(d *state.Draft, p *state.Peer, event model.EventType)
 	r.updateYieldRanks(d, p, nil)
 	forgetDrops(p, func(drop state.Drop) bool { return drop.Due.IsZero() })
 	archiveResolvedOrphans(d, p)
-	if from == model.StatusStale {
+	if from == model.StatusStale && !wasCutOff {
 		countRecovery(d, p)
 	}
 	putPeer(d, p)

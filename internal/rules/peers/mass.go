@@ -77,6 +77,6 @@ func OpenDelayed(d *state.Draft) {
 			}
 		}
 		putPeer(d, &p)
-		d.Emit(model.EventOrphanDetected, orphanData(d, &p, orphanedSubscriptions(p.Episode, "")))
+		d.Emit(model.EventOrphanDetected, OrphanData(d, &p, orphanedSubscriptions(p.Episode, "")))
 	}
 }

@@ -50,7 +50,7 @@ func resolve(
 	if len(emitted) == 0 {
 		return true
 	}
-	data := orphanData(d, p, emitted)
+	data := OrphanData(d, p, emitted)
 	data.Resolution = how
 	data.Claimant = claimant
 	d.Emit(model.EventOrphanResolved, data)

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/rules/peers"
 	"github.com/coordsvc/coordsvc/internal/rules/takeover"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
@@ -16,19 +17,21 @@ import (
 //	when                                              a subscription whose owner went stale
 //	------------------------------------------------  -----------------------------------------------------------
 //	the group's other workers are silent too          waits, because a new token would only end the owner's run
-//	the first worker of a silent group has returned   waits one heartbeat timeout for its own owner
+//	a silent group or transport is heard again        waits one heartbeat timeout: see rules/peers/cut.go
 //	its owner returns, and nobody has had it since    keeps its run and its token
 
 // awaitsCutOffOwner reports whether a free subscription waits for its stale owner, and schedules the end of that wait.
 func (o *placementUpdate) awaitsCutOffOwner() bool {
 	const then = "Another worker gets it, unless its cut-off owner is back."
-	last, fleet := o.peer(o.Last), o.d.Fleets.Get(o.Group)
-	if !o.Crashed || last == nil || last.Status != model.StatusStale || fleet == nil {
+	last := o.peer(o.Last)
+	switch {
+	case !o.Crashed || last == nil || last.Status != model.StatusStale:
 		return false
+	case o.isGroupSilent(): // poll, because an unchanged heartbeat triggers no evaluation
+		return o.waitsUntil(o.d.Now.Truncate(time.Second).Add(time.Second), then)
 	}
-	// Poll, because an unchanged heartbeat triggers no evaluation.
-	return o.waitsUntil(fleet.ReturnsUntil, then) ||
-		o.isGroupSilent() && o.waitsUntil(o.d.Now.Truncate(time.Second).Add(time.Second), then)
+	return o.d.Peers.CountWithStatus(o.Group, model.StatusHealthy) > 0 &&
+		o.waitsUntil(peers.Rules{Config: o.r.Config}.AwaitReturn(o.d, last), then)
 }
 
 // isGroupSilent reports whether every one of a sample of the group's healthy workers has missed a heartbeat or lost
@@ -50,13 +53,20 @@ func (o *placementUpdate) isGroupSilent() bool {
 	return silent > 0
 }
 
-// endsSilence reports whether a worker is back whose group may only have been cut off. That includes a worker that was
-// restarted meanwhile, unless its connection had closed, as it does in a crash.
-func endsSilence(c state.FleetChange) bool {
-	if c.Before == nil || c.After == nil || !c.Before.TimedOut() {
-		return false
+// doubtLifelines records a cut if the first worker of a lost group is a process whose lifeline had closed. Something in
+// between has closed it then, and probably those of the others too.
+func (r Rules) doubtLifelines(d *state.Draft, c state.FleetChange) {
+	if c.Before != nil && c.After != nil && c.Before.LifelineClosed && c.Before.Process() == c.After.Process() {
+		peers.RecordCut(d, state.Cut{
+			Scope: state.CutScope{Group: c.Group}, Since: c.Before.LastSeen, HeardAt: d.Now.UTC(),
+			Timeout: r.Timeout(d, c.Group),
+		})
 	}
-	return c.Before.Process() == c.After.Process() || c.Before.DisconnectedAt.Before(c.Before.LastSeen)
+}
+
+// isAwaitingCutOffOwner reports whether a subscription's group is heard again, and its own owner may still return.
+func isAwaitingCutOffOwner(s *state.State, x *state.Placement) bool {
+	return x.Crashed && s.Cuts.Explain(s.Peers.LookUp(x.Group, x.Last)) && s.Peers.Workers(x.Group) > 0
 }
 
 // resumeRun gives the subscription back to a returned owner that never stopped it, under its old token. It reports

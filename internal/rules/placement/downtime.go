@@ -136,7 +136,7 @@ func Obstacle(s *state.State, x *state.Placement) string {
 		return string(x.Phase)
 	case x.Resting:
 		return "resting"
-	case x.AwaitsReturn, x.Crashed && s.Fleets.AwaitsReturns(x.Group):
+	case x.AwaitsReturn, isAwaitingCutOffOwner(s, x):
 		return "awaiting_return"
 	case x.Failing() && (!x.NotBefore.IsZero() || x.OnTrial() && x.Waiting):
 		return "failing"

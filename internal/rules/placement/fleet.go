@@ -55,9 +55,7 @@ func (r Rules) changeFleet(d *state.Draft, c state.FleetChange) {
 	if old == nil {
 		// A group that has crashed need not wait for more workers than it had.
 		f.Expected = r.sizeBeforeCrash(d, c.Group)
-		if endsSilence(c) {
-			f.ReturnsUntil = now.Add(r.Timeout(d, c.Group))
-		}
+		r.doubtLifelines(d, c)
 	}
 	if d.Peers.HasMixedVersions(c.Group) {
 		f.MixedSince = cmp.Or(f.MixedSince, now)
@@ -175,11 +173,6 @@ func putFleet(d *state.Draft, f state.Fleet) {
 				d.EnqueuePlacement(x.Name())
 			}
 		}
-	}
-	if d.Now.Before(f.ReturnsUntil) {
-		f.Due = model.Earlier(cmp.Or(f.Due, f.ReturnsUntil), f.ReturnsUntil)
-	} else {
-		f.ReturnsUntil = time.Time{}
 	}
 	d.PutFleet(f.Group, &f)
 }

@@ -43,6 +43,9 @@ func (r Rules) Claim(
 			Reason: model.ErrClaimDelayed, RetryAfter: max(orphan.Episode.DelayedUntil.Sub(d.Now), time.Second),
 		}
 	}
+	if wait := r.untilReturnIsDue(d, k); wait > 0 {
+		return nil, false, &model.ClaimRefusedError{Reason: model.ErrClaimDelayed, RetryAfter: max(wait, time.Second)}
+	}
 	if d.Claims.CountOwnedBy(k.Group, id) >= r.maxOpen() {
 		return nil, false, fmt.Errorf("%w: %s has %d active claims; it must run or release some first",
 			model.ErrLimit, id, r.maxOpen())

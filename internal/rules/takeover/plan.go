@@ -239,9 +239,12 @@ func (r Rules) ChooseVacant(
 }
 
 // AssignVacant turns the result of ChooseVacant into assignments, until the ledger entry is full. It skips choices that
-// have become outdated meanwhile.
+// have become outdated meanwhile, and work whose worker may only be cut off.
 func (r Rules) AssignVacant(d *state.Draft, group string, choices []model.Choice) {
-	choices = slices.DeleteFunc(choices, func(c model.Choice) bool { return r.whyOutdated(d, group, &c) != "" })
+	choices = slices.DeleteFunc(choices, func(c model.Choice) bool {
+		k := model.SubscriptionKey{Group: group, Subscription: c.Subscription}
+		return r.whyOutdated(d, group, &c) != "" || r.untilReturnIsDue(d, k) > 0
+	})
 	for _, to := range groupByTarget(choices) {
 		if d.Full() {
 			return

@@ -24,13 +24,15 @@ import (
 //	was a replacement that was asked to stop                               after the alarm
 //	left in order or dropped the work, in a group with dismiss_after       never
 //	left in order or dropped the work                                      after the alarm
+//
+// If the former worker fell silent together with all others, it first gets time to return: see rules/peers/cut.go.
 
 // afterAlarm is how long a replacement waits beyond alert_after, so that the alarm is sent before its cause ends.
 const afterAlarm = 2 * time.Second
 
 // Replace lets a replacement start, if decideReplacement does. Repeating the call returns the same subscriptions.
 func (r Rules) Replace(d *state.Draft, k model.PeerKey, subs []string) (model.ReplacementDecision, error) {
-	decision, err := decideReplacement(d, k, subs)
+	decision, err := r.decideReplacement(d, k, subs)
 	if err != nil || decision.Outcome != model.ReplacementStarts || d.Peers.Get(state.PeerName(k)) != nil {
 		return decision, err
 	}
@@ -43,8 +45,8 @@ func (r Rules) Replace(d *state.Draft, k model.PeerKey, subs []string) (model.Re
 	return decision, r.peers().StartReplacement(d, k, decision.Subscriptions, as)
 }
 
-// decideReplacement says what a replacement should do about some subscriptions. It changes nothing.
-func decideReplacement(d *state.Draft, k model.PeerKey, subs []string) (model.ReplacementDecision, error) {
+// decideReplacement says what a replacement should do about some subscriptions.
+func (r Rules) decideReplacement(d *state.Draft, k model.PeerKey, subs []string) (model.ReplacementDecision, error) {
 	switch p := d.Peers.Get(state.PeerName(k)); {
 	case p == nil:
 	case !p.IsReplacement():
@@ -58,7 +60,11 @@ func decideReplacement(d *state.Draft, k model.PeerKey, subs []string) (model.Re
 	var granted []string
 	var refusal model.ReplacementDecision
 	for _, sub := range subs {
-		one := decideSubscription(d, model.SubscriptionKey{Group: k.Group, Subscription: sub})
+		wanted := model.SubscriptionKey{Group: k.Group, Subscription: sub}
+		one := decideSubscription(d, wanted)
+		if one.Outcome != model.ReplacementNotNeeded && r.untilReturnIsDue(d, wanted) > 0 {
+			one = mustWait("may still run on its former worker, which fell silent together with all others")
+		}
 		one.Detail = sub + " " + one.Detail
 		switch one.Outcome {
 		case model.ReplacementWaits:
@@ -75,6 +81,12 @@ func decideReplacement(d *state.Draft, k model.PeerKey, subs []string) (model.Re
 		return refusal, nil
 	}
 	return model.ReplacementDecision{Outcome: model.ReplacementStarts, Subscriptions: granted}, nil
+}
+
+// untilReturnIsDue returns for how long an orphan that somebody wants to take still waits for a worker that may only
+// be cut off, or 0.
+func (r Rules) untilReturnIsDue(d *state.Draft, k model.SubscriptionKey) time.Duration {
+	return model.Later(r.peers().AwaitReturn(d, peers.PeerWithOrphan(d, k)), d.Now).Sub(d.Now)
 }
 
 func notNeeded(why string) model.ReplacementDecision {

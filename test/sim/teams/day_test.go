@@ -66,6 +66,7 @@ func playDay(t *testing.T, seed uint64, census *census) {
 	d.job.stop()
 	d.checkAutomation()
 	d.checkOneAlarmEach()
+	d.checkCuts()
 	d.replacements = d.asWorkers(d.replacementRuns())
 	for _, x := range d.automation.dismissals {
 		d.unwanted = append(d.unwanted, period{x.at, x.at.Add(1)})

@@ -13,6 +13,8 @@
 // automation_check_test.go demands that the receiver learns the truth, and that no work runs twice, too early or after
 // its dismissal.
 //
+// In some episodes, the path to coordsvc is cut for 5 to 60 seconds: see cut_test.go.
+//
 // Some teams share coordsvc with up to 120 other groups, which lose a node together: see neighbours_test.go.
 //
 // TEAM_SEEDS and TEAM_START choose how many seeds run, and the first. A failure prints its seed and what happened, and

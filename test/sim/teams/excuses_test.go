@@ -77,6 +77,13 @@ func excuses() []excuse {
 			},
 		},
 		{
+			when: "All workers keep freezing at the same time.",
+			result: "That looks like [outages of the proxy](../details/proxies.md#when-all-workers-fall-silent), so " +
+				"the stops don't add up to an alarm.",
+			remedy: "Spread the workers over several machines.",
+			hides:  func(d *day, o *outage) bool { return o.isSilence && o.ofGroup && d.Size >= sharedBy },
+		},
+		{
 			when:   "coordsvc or your chat is unavailable, or coordsvc is out of memory.",
 			result: "A brief outage, or a new worker, may go unnoticed.",
 			remedy: "[Watch coordsvc itself](#watch-coordsvc-itself).",

@@ -19,6 +19,8 @@ type outage struct {
 	left                 []*worker
 	ofGroup, ofProcesses bool
 	ofJob, freezes       bool
+	// isSilence is true if the workers were frozen, and so sent nothing at all.
+	isSilence bool
 	// due is the end of the documented delays.
 	due time.Time
 	// repeats is set if the work keeps stopping briefly. It is how long coordsvc must watch to know that.

@@ -60,11 +60,7 @@ func (d *day) keepFreezing() {
 	freeze := func(times int) {
 		for range times {
 			d.logf("%d workers freeze", len(frozen))
-			together(frozen, func(w *worker) {
-				w.mu.Lock()
-				defer w.mu.Unlock()
-				w.frozenUntil = time.Now().Add(d.Timeout + stale)
-			})
+			together(frozen, func(w *worker) { w.freezeFor(d.Timeout + stale) })
 			time.Sleep(d.Timeout + stale + d.dice.seconds(3, 12))
 		}
 	}
@@ -73,6 +69,7 @@ func (d *day) keepFreezing() {
 	freeze(3)
 	d.expectAlarm("work that keeps freezing", frozen, from, due)
 	d.repeated[len(d.repeated)-1].freezes = true
+	d.repeated[len(d.repeated)-1].isSilence = true
 }
 
 // keepStopping draws how long work runs and rests independently of whether its workers exit in order or drop it.
@@ -129,4 +126,10 @@ func (w *worker) dropFor(rest time.Duration) {
 	set(true)
 	time.Sleep(rest)
 	set(false)
+}
+
+func (w *worker) freezeFor(length time.Duration) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.frozenUntil = time.Now().Add(length)
 }

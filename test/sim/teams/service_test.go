@@ -25,6 +25,8 @@ type service struct {
 	clock     clock
 
 	memoryIsFull atomic.Bool
+	// These are true while callers cannot reach the service, which notices nothing of it.
+	proxyIsAway, brokerIsUnreachable atomic.Bool
 
 	mu        sync.Mutex
 	replicas  [3]*replica
@@ -121,7 +123,8 @@ func (s *service) request(ctx context.Context, overBus bool, send func(context.C
 	ctx, cancel := context.WithTimeout(ctx, 3*time.Second)
 	defer cancel()
 	for ; ctx.Err() == nil; elector.Sleep(ctx, 200*time.Millisecond) {
-		if r, _ := s.leader(overBus); r != nil {
+		isCut := !overBus && s.proxyIsAway.Load() || overBus && s.brokerIsUnreachable.Load()
+		if r, _ := s.leader(overBus); r != nil && !isCut {
 			if err := send(ctx, r); !errors.Is(err, model.ErrNotLeading) {
 				return err
 			}

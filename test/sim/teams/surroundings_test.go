@@ -42,6 +42,8 @@ func surroundings() []surrounding {
 		{name: "a step of the clock", routine: true, well: true, play: (*day).stepClock},
 		{name: fullMemory, lasts: true, play: (*day).fillMemory},
 		{name: "a failing chat", lasts: true, play: (*day).breakChat},
+		{name: cutOfThePath, play: (*day).cutPath},
+		{name: cutOfThePath, play: (*day).cutPath},
 	}
 }
 

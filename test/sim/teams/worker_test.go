@@ -140,7 +140,7 @@ func (w *worker) beat(ctx context.Context) time.Duration {
 
 // decideLaunch starts the program as the agent would after a heartbeat.
 func (w *worker) decideLaunch(sentAt time.Time, awaits bool, err error) {
-	giveUpAt := sentAt.Add(time.Second)
+	giveUpAt := sentAt.Add(3 * time.Second)
 	if !w.awaitedAt.IsZero() {
 		giveUpAt = w.awaitedAt.Add(w.Timeout + w.DrainTimeout)
 	}
