@@ -10,7 +10,7 @@ import (
 type Account struct {
 	Principal
 
-	// BindToPod lets a pod act only as the instance that has the pod's name.
+	// BindToPod lets a pod act only as the instance that has the pod's name, or as a replacement that begins with it.
 	BindToPod bool
 }
 

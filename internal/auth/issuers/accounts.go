@@ -22,7 +22,7 @@ func (s *Source) authenticateAccount(file *auth.Tokens, t *token) (auth.Principa
 	case account.BindToPod && pod == "":
 		return auth.Principal{}, fmt.Errorf("%s has bind_to_pod, and this token names no pod", name)
 	case account.BindToPod:
-		account.Instances = []string{pod}
+		account.Instances = []string{pod, pod + "-????????"} // a replacement adds eight random characters to its id
 	}
 	return account.Principal, nil
 }

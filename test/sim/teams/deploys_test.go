@@ -116,6 +116,7 @@ func (d *day) deployBadVersion() {
 	time.Sleep(2*d.longestRestartDelay(len(crashes)) + time.Minute)
 	if d.dice.chance(25) { // the cause lay outside the version
 		d.version = bad - 1
+		d.job.setFate(succeeds)
 		d.roll()
 		time.Sleep(d.longestDelay() + 2*lives + 2*time.Minute)
 		d.repairedTags = append(d.repairedTags, deploy{version, period{time.Now(), time.Now().Add(onTime)}})

@@ -147,12 +147,17 @@ func namesTheNodeIfCombined(body string) bool {
 func (d *day) endNeighboursEpisode(e *episode) {
 	defer d.receivers.room.clear()
 	if !d.neighbours.isLost.Load() {
-		d.checkRoom("no message", func(bodies []string) bool { return len(bodies) == 0 })
+		d.checkRoom("no message, or the end of a long cut", func(bodies []string) bool {
+			return len(bodies) == 0 || e.surrounding.name == cutOfThePath && isEnd(bodies[len(bodies)-1])
+		})
 		return
 	}
 	d.neighbours.checks.Wait()
 	time.Sleep(time.Until(e.disturbed.to.Add(d.neighboursDelay() + catchUp)))
 	d.checkRoom("an open alarm", func(bodies []string) bool {
+		if e.surrounding.name == cutOfThePath && len(bodies) > 0 { // the cut's own alarm may have ended before
+			bodies = bodies[len(bodies)-1:]
+		}
 		return len(bodies) > 0 && !slices.ContainsFunc(bodies, isEnd)
 	})
 	d.receivers.room.clear()

@@ -15,7 +15,7 @@ import (
 )
 
 var (
-	reference = regexp.MustCompile(`\$\(\w+\)`)
+	reference = regexp.MustCompile(`\$\$|\$\(\w+\)`)
 	service   = regexp.MustCompile(`://[\w-]+\.[\w-]+\.svc\b`)
 	wildcard  = regexp.MustCompile(`(^|=)(0\.0\.0\.0)?:(\d+)$`)
 )
@@ -62,9 +62,13 @@ func (p *pod) rewrite(text string, paths map[string]string) string {
 	return text
 }
 
-// expand replaces each $(NAME) by its variable. Like the kubelet, it leaves an unknown one as it is.
+// expand replaces each $(NAME) by its variable. Like the kubelet, it leaves an unknown one as it is, and reads $$ as
+// one dollar sign.
 func expand(text string, variables map[string]string) string {
 	return reference.ReplaceAllStringFunc(text, func(name string) string {
+		if name == "$$" {
+			return "$"
+		}
 		if value, known := variables[strings.Trim(name, "$()")]; known {
 			return value
 		}
