@@ -2522,6 +2522,7 @@ paths:
 
         The work starts as soon as its old worker has stopped if that worker crashed, failed or was preempted. After any
         other end, it starts only after the workload's `alert_after`, and never if the workload has `dismiss_after`.
+        After all workers have fallen silent together, it waits one heartbeat timeout for them to be heard again.
 
         The intent with which a replacement leaves decides when the next one starts: at once after `preemption`, after
         `alert_after` with `health_failure` or `maintenance`, and never after `graceful`, which says that its work is done.

@@ -139,8 +139,8 @@ func TestAwaitReplacements_FindsTheLeaderBeforeItGivesUp(t *testing.T) {
 		warns          bool
 	}{
 		"the third leads":     {third: serving(nil), least: 500 * time.Millisecond, longest: 500 * time.Millisecond},
-		"the third is down":   {least: 3 * time.Second, longest: 3250 * time.Millisecond, warns: true},
-		"a proxy responds":    {third: proxyAlone, least: 3 * time.Second, longest: 3250 * time.Millisecond, warns: true},
+		"the third is down":   {least: 3 * time.Second, longest: 4 * time.Second, warns: true},
+		"a proxy responds":    {third: proxyAlone, least: 3 * time.Second, longest: 4 * time.Second, warns: true},
 		"a leader is elected": {third: leaderless, then: elected, least: 4 * time.Second, longest: 9 * time.Second},
 		"no leader is elected": {
 			third: leaderless, then: leaderless, least: 10 * time.Second, longest: 10 * time.Second, warns: true,
@@ -155,8 +155,8 @@ func TestAwaitReplacements_FindsTheLeaderBeforeItGivesUp(t *testing.T) {
 			defer time.AfterFunc(4*time.Second, func() { n.set("c", c.then) }).Stop()
 			var log bytes.Buffer
 			w := startOn(t, n, client.Options{
-				Servers: []string{"http://a", "http://b", "http://c"}, Subscriptions: []string{"s"}, NextRunWithin: c.job,
-				Logger: slog.New(slog.NewTextHandler(&log, nil)),
+				Servers: []string{"http://a", "http://b", "http://c"}, Subscriptions: []string{"s"},
+				NextRunWithin: c.job, Logger: slog.New(slog.NewTextHandler(&log, nil)),
 			})
 			w.AwaitReplacements(t.Context())
 			assert.WithinRange(t, time.Now(), n.began.Add(c.least), n.began.Add(c.longest), name)

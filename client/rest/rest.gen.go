@@ -4864,6 +4864,7 @@ type ClientInterface interface {
 	//
 	// The work starts as soon as its old worker has stopped if that worker crashed, failed or was preempted. After any
 	// other end, it starts only after the workload's `alert_after`, and never if the workload has `dismiss_after`.
+	// After all workers have fallen silent together, it waits one heartbeat timeout for them to be heard again.
 	//
 	// The intent with which a replacement leaves decides when the next one starts: at once after `preemption`, after
 	// `alert_after` with `health_failure` or `maintenance`, and never after `graceful`, which says that its work is done.
@@ -4890,6 +4891,7 @@ type ClientInterface interface {
 	//
 	// The work starts as soon as its old worker has stopped if that worker crashed, failed or was preempted. After any
 	// other end, it starts only after the workload's `alert_after`, and never if the workload has `dismiss_after`.
+	// After all workers have fallen silent together, it waits one heartbeat timeout for them to be heard again.
 	//
 	// The intent with which a replacement leaves decides when the next one starts: at once after `preemption`, after
 	// `alert_after` with `health_failure` or `maintenance`, and never after `graceful`, which says that its work is done.
@@ -6897,6 +6899,7 @@ func (c *Client) ApplyPlan(ctx context.Context, id IDPath, reqEditors ...Request
 //
 // The work starts as soon as its old worker has stopped if that worker crashed, failed or was preempted. After any
 // other end, it starts only after the workload's `alert_after`, and never if the workload has `dismiss_after`.
+// After all workers have fallen silent together, it waits one heartbeat timeout for them to be heard again.
 //
 // The intent with which a replacement leaves decides when the next one starts: at once after `preemption`, after
 // `alert_after` with `health_failure` or `maintenance`, and never after `graceful`, which says that its work is done.
@@ -6933,6 +6936,7 @@ func (c *Client) RequestReplacementWithBody(ctx context.Context, contentType str
 //
 // The work starts as soon as its old worker has stopped if that worker crashed, failed or was preempted. After any
 // other end, it starts only after the workload's `alert_after`, and never if the workload has `dismiss_after`.
+// After all workers have fallen silent together, it waits one heartbeat timeout for them to be heard again.
 //
 // The intent with which a replacement leaves decides when the next one starts: at once after `preemption`, after
 // `alert_after` with `health_failure` or `maintenance`, and never after `graceful`, which says that its work is done.
@@ -14721,6 +14725,7 @@ type ClientWithResponsesInterface interface {
 	//
 	// The work starts as soon as its old worker has stopped if that worker crashed, failed or was preempted. After any
 	// other end, it starts only after the workload's `alert_after`, and never if the workload has `dismiss_after`.
+	// After all workers have fallen silent together, it waits one heartbeat timeout for them to be heard again.
 	//
 	// The intent with which a replacement leaves decides when the next one starts: at once after `preemption`, after
 	// `alert_after` with `health_failure` or `maintenance`, and never after `graceful`, which says that its work is done.
@@ -14747,6 +14752,7 @@ type ClientWithResponsesInterface interface {
 	//
 	// The work starts as soon as its old worker has stopped if that worker crashed, failed or was preempted. After any
 	// other end, it starts only after the workload's `alert_after`, and never if the workload has `dismiss_after`.
+	// After all workers have fallen silent together, it waits one heartbeat timeout for them to be heard again.
 	//
 	// The intent with which a replacement leaves decides when the next one starts: at once after `preemption`, after
 	// `alert_after` with `health_failure` or `maintenance`, and never after `graceful`, which says that its work is done.
@@ -28587,6 +28593,7 @@ func (c *ClientWithResponses) ApplyPlanWithResponse(ctx context.Context, id IDPa
 //
 // The work starts as soon as its old worker has stopped if that worker crashed, failed or was preempted. After any
 // other end, it starts only after the workload's `alert_after`, and never if the workload has `dismiss_after`.
+// After all workers have fallen silent together, it waits one heartbeat timeout for them to be heard again.
 //
 // The intent with which a replacement leaves decides when the next one starts: at once after `preemption`, after
 // `alert_after` with `health_failure` or `maintenance`, and never after `graceful`, which says that its work is done.
@@ -28619,6 +28626,7 @@ func (c *ClientWithResponses) RequestReplacementWithBodyWithResponse(ctx context
 //
 // The work starts as soon as its old worker has stopped if that worker crashed, failed or was preempted. After any
 // other end, it starts only after the workload's `alert_after`, and never if the workload has `dismiss_after`.
+// After all workers have fallen silent together, it waits one heartbeat timeout for them to be heard again.
 //
 // The intent with which a replacement leaves decides when the next one starts: at once after `preemption`, after
 // `alert_after` with `health_failure` or `maintenance`, and never after `graceful`, which says that its work is done.

@@ -98,6 +98,7 @@ func (m *Monitor) recordCuts(d *state.Draft) {
 		case found && isRecent && m.isShared(d, scope, s, silence):
 			peers.RecordCut(d, state.Cut{
 				Scope: scope, Since: silence.from.UTC(), HeardAt: silence.to.UTC(), Timeout: s.timeout,
+				Unusual: s.least,
 			})
 			delete(m.cuts.suspected, scope)
 		case d.Now.Sub(s.timedOutAt[0]) > s.least:

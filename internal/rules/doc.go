@@ -1,7 +1,7 @@
 // Package rules applies heartbeats, commands and the passing of time to a draft. It is pure: the draft has the time,
 // and there is no clock, lock or I/O. Each subject has a package below this one:
 //
-//	peers       heartbeats, drains, staleness, flapping, stalls and orphans
+//	peers       heartbeats, drains, staleness, shared silences, flapping, stalls and orphans
 //	outages     the alarms about work that is down, dismiss_after and min_workers
 //	deploys     the history and the verdicts of watched workers' rollouts
 //	takeover    claims, assignments and plans, for workers that choose their own subscriptions

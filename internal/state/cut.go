@@ -18,6 +18,8 @@ type Cut struct {
 	HeardAt time.Time `json:"heard_at,omitzero"`
 	// Timeout is the longest heartbeat timeout that has expired in the silence.
 	Timeout time.Duration `json:"timeout_ns"`
+	// Unusual is how long the scope must be silent again for the cut to go on.
+	Unusual time.Duration `json:"unusual_ns"`
 }
 
 // CutScope names workers that can be cut off together: those on one transport, or the placed workers of one group.
@@ -75,6 +77,16 @@ func (t *Cuts) Of(p *Peer) (cuts []*Cut) {
 		}
 	}
 	return cuts
+}
+
+// After returns the cut that has followed a departed peer on its transport, or nil. Its successor may have started in
+// that cut, and be working unheard.
+func (t *Cuts) After(p *Peer) *Cut {
+	c := t.Get(TransportScope(p.OverBus).Name())
+	if c == nil || !c.HeardAt.IsZero() && p.Since.After(c.HeardAt) {
+		return nil
+	}
+	return c
 }
 
 // Explain reports whether a peer is stale, but may only be cut off like all the others. The peer may be nil.

@@ -54,11 +54,16 @@ func labelsOfLostWorkers(v *state.State, group string) map[label]bool {
 	labels := map[label]bool{}
 	isOpen := func(o state.OrphanRef) bool { return o.State != model.OrphanResolved }
 	for _, o := range v.OldestOrphans(group, isOpen).First(sampled) {
-		if p := v.Peers.LookUp(group, o.InstanceID); p != nil && p.Gone() {
+		if p := v.Peers.LookUp(group, o.InstanceID); p != nil && p.Gone() && !sharesSilence(v, p) {
 			for key, value := range p.Labels {
 				labels[label{key, value}] = true
 			}
 		}
 	}
 	return labels
+}
+
+// sharesSilence reports whether a peer has fallen silent together with all others, so that its labels explain nothing.
+func sharesSilence(v *state.State, p *state.Peer) bool {
+	return slices.ContainsFunc(v.Cuts.Of(p), func(c *state.Cut) bool { return c.Scope.Group == "" })
 }

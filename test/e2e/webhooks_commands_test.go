@@ -22,8 +22,8 @@ func TestWebhookAndSilenceCommands(t *testing.T) {
 		assert.Contains(t, operate(t, s.url, "webhook", "add", "http://127.0.0.1:1/x", naming, "x").err, "-o json")
 	}
 	assert.Empty(t, items(t, s.get("/v1/webhooks")))
-	assert.Contains(t, s.prints("webhook", "add", "http://127.0.0.1:1/x", "--type", "peer.stale,run.*", "--group", "a,b",
-		"-o", "json"), "whsec_")
+	assert.Contains(t, s.prints("webhook", "add", "http://127.0.0.1:1/x", "--type", "peer.stale,run.*",
+		"--group", "a,b", "-o", "json"), "whsec_")
 	added := s.prints("webhook", "list")
 	assert.Regexp(t, `http://127.0.0.1:1/x - peer.stale,run.\* a,b `, added)
 	assert.Contains(t, s.prints("webhook", "list", "--group", "a"), firstID(added))

@@ -21,7 +21,8 @@ func TestIdentifyMapsAnAccountToItsPrincipal(t *testing.T) {
 	bubble(t, accounts, func(t *testing.T, r *rig) {
 		p, _ := r.Identify(r.sign(r.key, nil))
 		assert.Equal(t, auth.Principal{
-			Name: "orders/worker", Scope: auth.Worker, Groups: []string{"orders"}, Instances: []string{"worker-1", "worker-1-????????"},
+			Name: "orders/worker", Scope: auth.Worker, Groups: []string{"orders"},
+			Instances: []string{"worker-1", "worker-1-????????"},
 		}, p)
 		p, _ = r.Identify(r.sign(r.key, object{"kubernetes.io": subject("orders", "job", "job-1")}))
 		assert.Equal(t, auth.Principal{Name: "orders/job", Scope: auth.Operator}, p)

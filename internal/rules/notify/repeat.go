@@ -17,7 +17,8 @@ func (r Rules) Repeat(d *state.Draft, t model.EventType, data model.EventData) {
 			continue
 		}
 		call := NewDelivery(d.Now, id, e, encode(e), eventKey)
-		if earlier, _ := Predecessors(&d.State, call); len(earlier) == 0 && r.makeRoomInQueue(d, id, state.RankRoutine) {
+		earlier, _ := Predecessors(&d.State, call)
+		if len(earlier) == 0 && r.makeRoomInQueue(d, id, state.RankRoutine) {
 			d.PutDelivery(call)
 		}
 	}

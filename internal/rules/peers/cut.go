@@ -16,7 +16,7 @@ import (
 //	(no record)  silent       a worker times out, and its scope has been silent for half of a heartbeat timeout
 //	(no record)  heard again  the same, if the scope has been heard since
 //	silent       heard again  a request arrives, or another process asks for a silent worker's work
-//	heard again  silent       a whole timeout passes without a request, in the first ten minutes of the cut
+//	heard again  silent       half of a timeout passes without a request, in the first ten minutes of the cut
 //	heard again  (no record)  a heartbeat timeout passes
 //	silent       (no record)  its group has no stale worker left
 
@@ -57,7 +57,7 @@ func UpdateCut(d *state.Draft, old *state.Cut, lastHeard time.Time) {
 		}
 	case !lastHeard.Before(waitEndsAt), !mayRelapse && !d.Now.Before(waitEndsAt):
 		d.PutCut(c.Scope, nil)
-	case d.Now.Sub(lastHeard) >= c.Timeout:
+	case mayRelapse && d.Now.Sub(lastHeard) >= c.Unusual:
 		c.SilentSince, c.HeardAt = lastHeard, time.Time{}
 		d.PutCut(c.Scope, &c)
 	}
@@ -66,8 +66,21 @@ func UpdateCut(d *state.Draft, old *state.Cut, lastHeard time.Time) {
 // AwaitReturn returns until when the work of a peer must wait for it, because it may only be cut off. It returns zero
 // for any other peer, and for nil. Call it only for a process that is ready to take the work, because it starts the
 // wait if the peer's scope is still silent. Otherwise nobody would ever follow workers that have all died on the bus.
-func (r Rules) AwaitReturn(d *state.Draft, p *state.Peer) (until time.Time) {
-	for _, old := range d.Cuts.Of(p) {
+func (r Rules) AwaitReturn(d *state.Draft, p *state.Peer) time.Time {
+	return r.awaitEnd(d, p, d.Cuts.Of(p)...)
+}
+
+// AwaitReturnOrSuccessor is like AwaitReturn for a replacement. That also waits for the successor of a peer that had
+// left before the cut ended, as in a deploy.
+func (r Rules) AwaitReturnOrSuccessor(d *state.Draft, p *state.Peer) time.Time {
+	if c := d.Cuts.After(p); c != nil {
+		return r.awaitEnd(d, p, c)
+	}
+	return r.AwaitReturn(d, p)
+}
+
+func (r Rules) awaitEnd(d *state.Draft, p *state.Peer, cuts ...*state.Cut) (until time.Time) {
+	for _, old := range cuts {
 		c := *old
 		if c.HeardAt.IsZero() {
 			c.HeardAt = d.Now.UTC()

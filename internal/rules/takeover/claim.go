@@ -85,6 +85,12 @@ func (r Rules) Claim(
 	return c, true, nil
 }
 
+// untilReturnIsDue returns for how long an orphan that somebody wants to take still waits for a worker that may only
+// be cut off, or 0.
+func (r Rules) untilReturnIsDue(d *state.Draft, k model.SubscriptionKey) time.Duration {
+	return model.Later(r.peers().AwaitReturn(d, peers.PeerWithOrphan(d, k)), d.Now).Sub(d.Now)
+}
+
 // isReady reports whether every former owner of the subscription has stopped.
 func isReady(d *state.Draft, k model.SubscriptionKey) bool {
 	return !d.Placements.Get(state.Name(k.Group, k.Subscription)).Owned() &&

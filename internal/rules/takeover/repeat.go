@@ -32,8 +32,8 @@ func repeatAfter(p *state.Peer, after time.Time) (number int, at time.Time) {
 			return number, at
 		}
 	}
-	hours := after.Sub(at)/longestRepeatAfter + 1
-	return number + int(hours), at.Add(hours * longestRepeatAfter)
+	passed := after.Sub(at).Truncate(longestRepeatAfter) + longestRepeatAfter
+	return number + int(passed/longestRepeatAfter), at.Add(passed)
 }
 
 // ScheduleRepeat schedules the next repeat for a changed peer, which may be nil.

@@ -25,7 +25,7 @@ import (
 //	left in order or dropped the work, in a group with dismiss_after       never
 //	left in order or dropped the work                                      after the alarm
 //
-// If the former worker fell silent together with all others, it first gets time to return: see rules/peers/cut.go.
+// After all workers have fallen silent together, they first get time to be heard again: see rules/peers/cut.go.
 
 // afterAlarm is how long a replacement waits beyond alert_after, so that the alarm is sent before its cause ends.
 const afterAlarm = 2 * time.Second
@@ -62,8 +62,9 @@ func (r Rules) decideReplacement(d *state.Draft, k model.PeerKey, subs []string)
 	for _, sub := range subs {
 		wanted := model.SubscriptionKey{Group: k.Group, Subscription: sub}
 		one := decideSubscription(d, wanted)
-		if one.Outcome != model.ReplacementNotNeeded && r.untilReturnIsDue(d, wanted) > 0 {
-			one = mustWait("may still run on its former worker, which fell silent together with all others")
+		if one.Outcome != model.ReplacementNotNeeded &&
+			d.Now.Before(r.peers().AwaitReturnOrSuccessor(d, peers.PeerWithOrphan(d, wanted))) {
+			one = mustWait("may have a worker that has not been heard since all workers fell silent")
 		}
 		one.Detail = sub + " " + one.Detail
 		switch one.Outcome {
@@ -81,12 +82,6 @@ func (r Rules) decideReplacement(d *state.Draft, k model.PeerKey, subs []string)
 		return refusal, nil
 	}
 	return model.ReplacementDecision{Outcome: model.ReplacementStarts, Subscriptions: granted}, nil
-}
-
-// untilReturnIsDue returns for how long an orphan that somebody wants to take still waits for a worker that may only
-// be cut off, or 0.
-func (r Rules) untilReturnIsDue(d *state.Draft, k model.SubscriptionKey) time.Duration {
-	return model.Later(r.peers().AwaitReturn(d, peers.PeerWithOrphan(d, k)), d.Now).Sub(d.Now)
 }
 
 func notNeeded(why string) model.ReplacementDecision {

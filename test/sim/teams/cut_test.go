@@ -38,12 +38,15 @@ func (d *day) checkCuts() {
 	for i := range d.episodes {
 		e := &d.episodes[i]
 		cut := period{e.disturbed.from, e.disturbed.to.Add(d.Timeout)}
-		witnesses := slices.DeleteFunc(slices.Clone(d.workers), func(w *worker) bool { return !w.wasHealthyAt(cut.from) })
+		isNoWitness := func(w *worker) bool { return !w.wasHealthyAt(cut.from) }
+		witnesses := slices.DeleteFunc(slices.Clone(d.workers), isNoWitness)
 		if e.surrounding.name != cutOfThePath || len(witnesses) < sharedBy {
 			continue
 		}
 		for _, run := range d.replacementRuns() {
-			worksToo := func(w *worker) bool { return slices.ContainsFunc(run.names, w.has) && w.wasHealthyAt(run.from) }
+			worksToo := func(w *worker) bool {
+				return slices.ContainsFunc(run.names, w.has) && w.wasHealthyAt(run.from)
+			}
 			if j := slices.IndexFunc(witnesses, worksToo); j >= 0 && cut.contains(run.from) {
 				d.t.Errorf("twice: after a cut, %s starts beside %s at %s", run.id, witnesses[j].id, d.clock(run.from))
 			}
@@ -115,6 +118,33 @@ func TestCut_TheWaitOutlastsAFailoverAndARelapse(t *testing.T) {
 	})
 }
 
+func TestCut_AProxyThatReturnsOnlyForMomentsKeepsTheWaitGoing(t *testing.T) {
+	t.Parallel()
+	withReplacements(t, 4, false, func(t *testing.T, d *day) {
+		d.slots[0].freezeFor(100 * time.Second) // it misses each moment
+		for range 8 {
+			d.cutPathFor(11 * time.Second)
+			time.Sleep(time.Second)
+		}
+		time.Sleep(time.Minute)
+		assert.Empty(t, d.replacementRuns())
+	})
+}
+
+func TestCut_AReplacementWaitsForASuccessorThatStartedInIt(t *testing.T) {
+	t.Parallel()
+	withReplacements(t, 4, false, func(t *testing.T, d *day) {
+		d.slots[0].notify(model.IntentGraceful, true)
+		d.slots[0].end(false)
+		time.Sleep(time.Second)
+		d.service.proxyIsAway.Store(true)
+		d.launch(0, 0).freezeFor(44 * time.Second)
+		d.cutPathFor(40 * time.Second)
+		time.Sleep(time.Minute)
+		assert.Empty(t, d.replacementRuns())
+	})
+}
+
 func TestCut_TheAlarmComesOnTimeAndBlamesNoVersion(t *testing.T) {
 	t.Parallel()
 	withReplacements(t, 3, false, func(t *testing.T, d *day) {
@@ -179,7 +209,8 @@ func TestRepeat_AReceiverWhoseCommandFailsIsCalledAtGrowingIntervals(t *testing.
 					e.Timestamp.Sub(d.automation.accepted[0].Timestamp).Round(time.Minute).Minutes()))
 			}
 		})
-		assert.Equal(t, []string{"0 at 0", "1 at 1", "2 at 3", "3 at 7", "4 at 15", "5 at 31", "6 at 63", "7 at 123"}, calls)
+		assert.Equal(t,
+			[]string{"0 at 0", "1 at 1", "2 at 3", "3 at 7", "4 at 15", "5 at 31", "6 at 63", "7 at 123"}, calls)
 		assert.Equal(t, 1, d.countInJournal(model.EventOrphanDetected))
 
 		failPercent(0)
