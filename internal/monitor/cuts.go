@@ -49,16 +49,16 @@ func (m *Monitor) resetCuts() {
 // HeardRequestForWork records that a process has asked to take over work in a group. That shows that HTTP works. If the
 // group's workers have fallen silent on the bus, it starts their wait too, because they may never be heard again.
 func (m *Monitor) HeardRequestForWork(group string) {
-	m.hearings.record(state.TransportScope(false), m.opts.Now())
+	m.hearings.record(state.TransportScope(false), "", m.opts.Now())
 	if c := m.opts.View().CutOfTransport(group); c != nil {
-		m.hearings.record(c.Scope, m.opts.Now())
+		m.hearings.record(c.Scope, "", m.opts.Now())
 	}
 }
 
-func (m *Monitor) recordHearing(hb *model.Heartbeat, now time.Time) {
-	m.hearings.record(state.TransportScope(hb.OverBus), now)
+func (m *Monitor) recordHearing(name string, hb *model.Heartbeat, now time.Time) {
+	m.hearings.record(state.TransportScope(hb.OverBus), name, now)
 	if hb.CanServe != nil {
-		m.hearings.record(state.CutScope{Group: hb.Group}, now)
+		m.hearings.record(state.CutScope{Group: hb.Group}, name, now)
 	}
 }
 
@@ -98,7 +98,6 @@ func (m *Monitor) recordCuts(d *state.Draft) {
 		case found && isRecent && m.isShared(d, scope, s, silence):
 			peers.RecordCut(d, state.Cut{
 				Scope: scope, Since: silence.from.UTC(), HeardAt: silence.to.UTC(), Timeout: s.timeout,
-				Unusual: s.least,
 			})
 			delete(m.cuts.suspected, scope)
 		case d.Now.Sub(s.timedOutAt[0]) > s.least:
@@ -147,6 +146,11 @@ func (m *Monitor) updateCuts(d *state.Draft) {
 		all = append(all, c)
 	}
 	for c := range state.WhileRoom(d, slices.Values(all)) {
-		peers.UpdateCut(d, c, m.hearings.last(c.Scope))
+		lastHeard, name := m.hearings.last(c.Scope)
+		unusual := c.Timeout / 2
+		if p := d.Peers.Get(name); p != nil {
+			unusual = min(m.unusualSilence(d, p), c.Timeout)
+		}
+		peers.UpdateCut(d, c, lastHeard, unusual)
 	}
 }

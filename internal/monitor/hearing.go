@@ -19,6 +19,8 @@ func (g gap) length() time.Duration { return g.to.Sub(g.from) }
 // hearing is when one scope was heard.
 type hearing struct {
 	last time.Time
+	// lastPeer is the name of the peer that was heard then, or "" for another request.
+	lastPeer string
 	// gaps has each silence that is longer than all later ones, the oldest first.
 	gaps []gap
 }
@@ -37,7 +39,7 @@ func (hs *hearings) reset(now time.Time) {
 	hs.byScope = map[state.CutScope]*hearing{}
 }
 
-func (hs *hearings) record(scope state.CutScope, now time.Time) {
+func (hs *hearings) record(scope state.CutScope, peer string, now time.Time) {
 	hs.mu.Lock()
 	defer hs.mu.Unlock()
 	h := hs.byScope[scope]
@@ -50,7 +52,7 @@ func (hs *hearings) record(scope state.CutScope, now time.Time) {
 		h.gaps = append(slices.DeleteFunc(h.gaps, func(g gap) bool { return g.length() <= ended.length() }), ended)
 	}
 	if ended.length() > 0 { // requests are not recorded in the order of their arrival
-		h.last = now
+		h.last, h.lastPeer = now, peer
 	}
 }
 
@@ -60,14 +62,14 @@ func (hs *hearings) forget(scope state.CutScope) {
 	delete(hs.byScope, scope)
 }
 
-// last returns when a scope was last heard, or zero.
-func (hs *hearings) last(scope state.CutScope) time.Time {
+// last returns when a scope was last heard, or zero, and which peer that was.
+func (hs *hearings) last(scope state.CutScope) (_ time.Time, peer string) {
 	hs.mu.Lock()
 	defer hs.mu.Unlock()
 	if h := hs.byScope[scope]; h != nil {
-		return h.last
+		return h.last, h.lastPeer
 	}
-	return time.Time{}
+	return time.Time{}, ""
 }
 
 // newestGap returns a scope's newest silence of at least a given length.

@@ -24,7 +24,7 @@ func (m *Monitor) Record(v *state.State, now time.Time, name string, hb *model.H
 	settings := m.rules.Settings(v, hb.Group)
 	a := m.Presence.Record(now, name, hb, settings.HeartbeatTimeout, hb.OverBus)
 	if !a.TooOld {
-		m.recordHearing(hb, now)
+		m.recordHearing(name, hb, now)
 	}
 	m.RecordTypos(hb.Key(), hb.Typos)
 	if a.Newest {

@@ -18,8 +18,6 @@ type Cut struct {
 	HeardAt time.Time `json:"heard_at,omitzero"`
 	// Timeout is the longest heartbeat timeout that has expired in the silence.
 	Timeout time.Duration `json:"timeout_ns"`
-	// Unusual is how long the scope must be silent again for the cut to go on.
-	Unusual time.Duration `json:"unusual_ns"`
 }
 
 // CutScope names workers that can be cut off together: those on one transport, or the placed workers of one group.

@@ -16,7 +16,7 @@ import (
 //	(no record)  silent       a worker times out, and its scope has been silent for half of a heartbeat timeout
 //	(no record)  heard again  the same, if the scope has been heard since
 //	silent       heard again  a request arrives, or another process asks for a silent worker's work
-//	heard again  silent       half of a timeout passes without a request, in the first ten minutes of the cut
+//	heard again  silent       the scope falls silent again, in the first ten minutes of the cut
 //	heard again  (no record)  a heartbeat timeout passes
 //	silent       (no record)  its group has no stale worker left
 
@@ -41,7 +41,8 @@ func RecordCut(d *state.Draft, c state.Cut) {
 }
 
 // UpdateCut applies the table above to a stored cut. lastHeard is when this leader last heard its scope, or zero.
-func UpdateCut(d *state.Draft, old *state.Cut, lastHeard time.Time) {
+// The scope should have been heard again within unusual.
+func UpdateCut(d *state.Draft, old *state.Cut, lastHeard time.Time, unusual time.Duration) {
 	c := *old
 	lastHeard = model.Later(lastHeard, c.HeardAt).UTC()
 	waitEndsAt := c.HeardAt.Add(c.Timeout)
@@ -57,7 +58,7 @@ func UpdateCut(d *state.Draft, old *state.Cut, lastHeard time.Time) {
 		}
 	case !lastHeard.Before(waitEndsAt), !mayRelapse && !d.Now.Before(waitEndsAt):
 		d.PutCut(c.Scope, nil)
-	case mayRelapse && d.Now.Sub(lastHeard) >= c.Unusual:
+	case mayRelapse && d.Now.Sub(lastHeard) >= unusual:
 		c.SilentSince, c.HeardAt = lastHeard, time.Time{}
 		d.PutCut(c.Scope, &c)
 	}

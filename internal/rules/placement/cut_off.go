@@ -59,7 +59,7 @@ func (r Rules) doubtLifelines(d *state.Draft, c state.FleetChange) {
 	if c.Before != nil && c.After != nil && c.Before.LifelineClosed && c.Before.Process() == c.After.Process() {
 		peers.RecordCut(d, state.Cut{
 			Scope: state.CutScope{Group: c.Group}, Since: c.Before.LastSeen, HeardAt: d.Now.UTC(),
-			Timeout: r.Timeout(d, c.Group), Unusual: r.Timeout(d, c.Group) / 2,
+			Timeout: r.Timeout(d, c.Group),
 		})
 	}
 }

@@ -28,7 +28,8 @@ func repeatAfter(p *state.Peer, after time.Time) (number int, at time.Time) {
 	}
 	for interval := firstRepeatAfter; interval < longestRepeatAfter; interval *= 2 {
 		number++
-		if at = at.Add(interval); at.After(after) {
+		at = at.Add(interval)
+		if at.After(after) {
 			return number, at
 		}
 	}
