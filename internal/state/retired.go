@@ -13,7 +13,7 @@ func RetiredFields(family string) []string {
 	case extensionPrefix + "job":
 		return []string{"alarm_id"}
 	case extensionPrefix + "fleet":
-		return []string{"restless_since"}
+		return []string{"restless_since", "returns_until"}
 	case extensionPrefix + "peer-alarm":
 		return []string{"restarts"}
 	case extensionPrefix + "rollout", extensionPrefix + "watched-rollout":

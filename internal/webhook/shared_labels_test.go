@@ -38,9 +38,26 @@ func TestDescribeSharedLabels_CountsGroups(t *testing.T) {
 					beat(group, fmt.Sprint("lost-", i), node)
 				}
 			}
-			c.after(time.Minute)
-			beat("elsewhere", "healthy", "n8")
+			for range 12 {
+				beat("elsewhere", "healthy", "n8")
+				c.after(5 * time.Second)
+			}
 			assert.Equal(t, want, describeSharedLabels(c.c.View(), slices.Collect(maps.Keys(nodes))))
 		})
 	}
+}
+
+func TestDescribeSharedLabels_BlamesNoLabelIfNoWorkerIsHeardAtAll(t *testing.T) {
+	t.Parallel()
+	withChannel(t, state.FormatSlack, func(t *testing.T, c *channel) {
+		groups := []string{"a", "b", "c"}
+		for _, group := range groups {
+			_, err := c.c.Heartbeat(t.Context(), model.Heartbeat{
+				Group: group, InstanceID: "w", Subscriptions: []string{"s"}, Labels: map[string]string{"version": "v1"},
+			})
+			require.NoError(t, err)
+		}
+		c.after(time.Minute)
+		assert.Empty(t, describeSharedLabels(c.c.View(), groups))
+	})
 }
