@@ -1,5 +1,6 @@
 export { Elector, type ElectorOptions } from "./elector.js";
 export { CoordsvcError, Lost, Refused, Unreachable, VerificationError } from "./errors.js";
+export { job, type JobOptions } from "./job.js";
 export type { MemberOptions } from "./member.js";
 export { add, type Changes, remove, sync, type SyncOptions } from "./members.js";
 export { Owners, shardOf, watchOwners } from "./owners.js";

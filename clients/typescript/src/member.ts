@@ -68,6 +68,8 @@ const SPACING = 0.02;
 /** The last notification is tried for FAREWELL, and until BRIEF_OUTAGE after a drain began: `docker stop` waits 10 s. */
 const FAREWELL = 1;
 const BRIEF_OUTAGE = 8;
+/** A job tries for longer than a failover takes, because a run whose result is lost counts as failed. */
+const JOB_FAREWELL = 120;
 /** The least time that an answer may take beyond its hold. */
 const LEEWAY = 0.3;
 /** The default, for services that do not send theirs. */
@@ -105,6 +107,8 @@ export abstract class Member {
   intent = "graceful";
   /** Whether the program has ended without a drain. Its restart must not wait. */
   abrupt = false;
+  /** Set for a run of a job. */
+  nextRunWithin: number | undefined;
   protected readonly service: Service;
   protected readonly drain: number;
   protected timeout = 15;
@@ -234,6 +238,7 @@ export abstract class Member {
       timestamp: new Date().toISOString(),
       labels: this.#labels,
       ...work,
+      next_run_within_seconds: this.nextRunWithin,
       unanswered_seconds: !waiting.held && Number.isFinite(unanswered) ? unanswered : undefined,
     };
     return this.service.call("/v1/heartbeats/held", body, { ...waiting, until, signal });
@@ -311,6 +316,8 @@ export abstract class Member {
     if (finished && notice.giveUp === Infinity) {
       const expected = Number.isFinite(this.answeredAt) && !this.abrupt;
       notice.giveUp = Math.max(now + FAREWELL, expected ? this.leavingSince + BRIEF_OUTAGE : now);
+      // A scheduler may start no run of a job until this one has exited.
+      notice.giveUp = Math.max(notice.giveUp, now + Math.min(JOB_FAREWELL, (this.nextRunWithin ?? 0) / 4));
       notice.due = 0;
       if (!this.vacated())
         this.service.logger.warn("the last checkpoints were not stored; the next owners repeat some work");
@@ -329,11 +336,20 @@ export abstract class Member {
       const body = { intent: this.intent, drain_timeout_seconds: left, finished, subscriptions: notice.subscriptions };
       Object.assign(notice, { open: true, due: Infinity });
       const timeout = finished ? this.service.farewellTimeout : undefined;
+      const period = finished ? this.nextRunWithin : undefined;
       void this.service
-        .call("/v1/shutdowns", { ...this.#who, ...body }, { timeout, signal: this.#ended.signal })
+        .call(
+          "/v1/shutdowns",
+          { ...this.#who, ...body, next_run_within_seconds: period },
+          { timeout, signal: this.#ended.signal },
+        )
         .then(
           () => finished && this.#ended.abort(),
-          () => {
+          (error: Error) => {
+            if (period && error instanceof Refused) {
+              this.service.logger.warn(`coordsvc refused the run's result: ${error.message}`);
+              this.#ended.abort();
+            }
             this.announcementFailed = true;
             notice.due = Math.min(notice.due, clock() + 0.2 + Math.random() * 0.3);
           },

@@ -7,9 +7,9 @@ export interface WorkerOptions extends MemberOptions {
   onLost?: (subscription: string) => void;
 }
 
-class Reporting extends Member {
+export class Reporting extends Member {
   serves: string[];
-  finished = false;
+  #finished = false;
   readonly draining = new AbortController();
   #lost = new Set<string>();
 
@@ -21,6 +21,13 @@ class Reporting extends Member {
   override leave(intent?: string): void {
     super.leave(intent);
     this.draining.abort();
+  }
+
+  finish(failed: boolean): void {
+    this.abrupt ||= !this.draining.signal.aborted;
+    this.leave();
+    this.#finished = true;
+    if (failed) this.intent = "health_failure";
   }
 
   protected describe() {
@@ -36,7 +43,7 @@ class Reporting extends Member {
   }
 
   protected idle(): boolean {
-    return this.finished;
+    return this.#finished;
   }
 }
 
@@ -80,10 +87,7 @@ export class Worker {
 
   /** Reports that the work has stopped, or has failed. In an outage it waits for a second, or until 8 s after `drain`. */
   async close({ failed = false } = {}): Promise<void> {
-    this.#member.abrupt ||= !this.draining.aborted;
-    this.#member.leave();
-    this.#member.finished = true;
-    if (failed) this.#member.intent = "health_failure";
+    this.#member.finish(failed);
     await this.#left;
   }
 }

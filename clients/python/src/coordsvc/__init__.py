@@ -8,7 +8,8 @@
 `run` and `serve` let the service place the work. `lifespan` and `gunicorn` do so inside a web server.
 `add`, `remove` and `sync` change its names at run time.
 `watch_owners` and `shard_of` find the owner of a key.
-`Worker` reports work that the program chose itself. `Elector` elects one leader. `webhooks.verify` checks a delivery,
+`Worker` reports work that the program chose itself, and `job` one run of a scheduled job.
+`Elector` elects one leader. `webhooks.verify` checks a delivery,
 and `coordsvc.eventsource` runs projections of eventsource-py.
 """
 
@@ -16,6 +17,7 @@ from . import gunicorn, webhooks
 from ._elector import Elector
 from ._errors import Error, Lost, Refused, Unreachable
 from ._hosted import Hosted, lifespan
+from ._job import job
 from ._members import Changes, add, remove, sync
 from ._owners import Owners, shard_of, watch_owners
 from ._run import run, serve
@@ -39,6 +41,7 @@ __all__ = [
     "Worker",
     "add",
     "gunicorn",
+    "job",
     "lifespan",
     "remove",
     "run",

@@ -11,7 +11,7 @@ from ._offers import list_of
 from ._service import Json, Service
 
 
-class _Reporting(Member):
+class Reporting(Member):
     def __init__(self, service: Service, group: str, instance_id: str | None, labels: Json, drain: float) -> None:
         super().__init__(service, group, instance_id, labels, drain)
         self.serves: list[str] = []
@@ -70,7 +70,7 @@ class Worker:
         ca_file: str | None = None,
     ) -> None:
         service = Service(url, token, ca_file, token_file)
-        self._member = _Reporting(service, group, instance_id, dict(labels or {}), drain)
+        self._member = Reporting(service, group, instance_id, dict(labels or {}), drain)
         self._member.serves = list_of(serves)
         self._left: concurrent.futures.Future[None] | None = None
 

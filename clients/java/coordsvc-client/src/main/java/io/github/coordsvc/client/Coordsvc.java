@@ -9,6 +9,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
+import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -127,6 +128,11 @@ public final class Coordsvc {
   /** Prepares the heartbeats of a program that chooses its work itself. */
   public Reporter.Builder reporter() {
     return new Reporter.Builder(this);
+  }
+
+  /** Prepares the reports of a scheduled job, whose next run must begin within the given time. */
+  public Job job(String name, Duration nextRunWithin) {
+    return new Job(this, name, nextRunWithin);
   }
 
   /** Prepares a candidate for an election of this group. */

@@ -11,6 +11,9 @@ final class Departure {
   /** It is also tried until so long after a drain began. {@code docker stop} waits 10 s. */
   static final double BRIEF_OUTAGE = 8;
 
+  /** A job tries for longer than a failover takes, because a run without a result has failed. */
+  private static final double JOB_FAREWELL = 120;
+
   /** The seconds of the drain. */
   final double length;
 
@@ -78,6 +81,8 @@ final class Departure {
     if (hasBegun() && !isFinished() && member.work.isIdle()) {
       boolean awaited = member.heartbeats.wereAnswered() && !abrupt;
       giveUpAt = Math.max(now + FAREWELL, awaited ? since + BRIEF_OUTAGE : now);
+      // A scheduler may start no run of a job until this one has exited.
+      giveUpAt = Math.max(giveUpAt, now + Math.min(JOB_FAREWELL, member.nextRunWithin / 4));
       due = 0;
       if (!member.work.isVacated()) {
         Background.warn("the last checkpoints were not stored; the next owners repeat some work");
@@ -99,13 +104,15 @@ final class Departure {
     body.put("drain_timeout_seconds", finished ? 0 : Math.max(0, since + length - now));
     body.put("finished", finished);
     body.put("subscriptions", subscriptions);
+    if (finished) {
+      member.addPeriod(body);
+    }
     open = true;
     due = Time.NEVER;
     Call call =
         Call.post("/v1/shutdowns", body)
             .within(finished ? member.service.farewellTimeout() : Call.TIMEOUT);
-    member.loop.onAnswer(
-        member.service.submit(call), answer -> taken(finished), failure -> notTaken());
+    member.loop.onAnswer(member.service.submit(call), answer -> taken(finished), this::notTaken);
   }
 
   private void taken(boolean finished) {
@@ -115,7 +122,11 @@ final class Departure {
     }
   }
 
-  private void notTaken() {
+  private void notTaken(Throwable failure) {
+    if (member.isJob() && isFinished() && failure instanceof RefusedException) {
+      Background.warn("coordsvc refused the run's result: " + failure.getMessage());
+      member.end();
+    }
     open = false;
     failed = true;
     due = Math.min(due, Time.now() + Time.between(0.2, 0.5));

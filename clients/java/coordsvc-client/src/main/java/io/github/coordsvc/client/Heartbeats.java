@@ -92,6 +92,7 @@ final class Heartbeats {
     body.put("timestamp", Instant.now().toString());
     body.put("labels", labels);
     member.work.describe(body);
+    member.addPeriod(body);
     Call call = Call.post("/v1/heartbeats/held", body);
     if (!seen.isEmpty()) {
       return member.service.submit(call.holding(overdue, "?seen=" + Call.escape(seen)));
@@ -182,7 +183,7 @@ final class Heartbeats {
       return;
     }
     boolean refusal = failure instanceof RefusedException;
-    if (refusal && member.first.completeExceptionally(failure)) {
+    if (refusal && !member.isJob() && member.first.completeExceptionally(failure)) {
       member.end();
       return;
     }

@@ -34,6 +34,9 @@ final class Member {
   volatile String instanceId;
   Work work;
 
+  /** Is 0 unless the process is a run of a job. */
+  double nextRunWithin;
+
   private final String incarnation;
 
   Member(Coordsvc settings, Map<String, String> labels, Duration drain) {
@@ -60,9 +63,24 @@ final class Member {
 
   /** Waits for the first heartbeat, and throws its refusal. */
   void start(Work work) {
+    begin(work);
+    Background.resultOf(first);
+  }
+
+  void begin(Work work) {
     this.work = work;
     loop.start();
-    Background.resultOf(first);
+  }
+
+  boolean isJob() {
+    return nextRunWithin > 0;
+  }
+
+  /** Adds to a job's message when its next run is due. */
+  void addPeriod(Map<String, Object> message) {
+    if (isJob()) {
+      message.put("next_run_within_seconds", nextRunWithin);
+    }
   }
 
   private double step(double now) {

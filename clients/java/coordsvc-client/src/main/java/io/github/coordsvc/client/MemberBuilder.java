@@ -6,11 +6,11 @@ import java.util.Map;
 import java.util.Objects;
 
 /**
- * The settings that a {@link Worker} and a {@link Reporter} share.
+ * The settings that a {@link Worker}, a {@link Reporter} and a {@link Job} share.
  *
  * @param <B> the builder itself
  */
-public abstract sealed class MemberBuilder<B> permits Worker.Builder, Reporter.Builder {
+public abstract sealed class MemberBuilder<B> permits Worker.Builder, Reporter.Builder, Job {
   private final Coordsvc settings;
   private final Map<String, String> labels = new HashMap<>();
   private Duration drain = Duration.ofSeconds(30);

@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
@@ -19,10 +20,25 @@ public final class Reporter implements AutoCloseable {
   private final Member member;
   private final Reported work;
 
-  private Reporter(Builder settings) {
-    member = settings.newMember();
-    work = new Reported(member, settings.onLost);
-    work.serves = settings.serves;
+  Reporter(Member member, List<String> serves, Consumer<String> onLost) {
+    this.member = member;
+    work = new Reported(member, onLost);
+    work.serves = serves;
+  }
+
+  /** Begins the heartbeats of a job's run, which does not wait for them. */
+  void startRun() {
+    member.begin(work);
+  }
+
+  void endRun(boolean failed) {
+    // The result of a very short run must not overtake its first heartbeat.
+    member.first.completeOnTimeout(null, 1, TimeUnit.SECONDS).join();
+    if (failed) {
+      fail();
+    } else {
+      close();
+    }
   }
 
   /** Returns the id under which the dashboard shows this program. */
@@ -187,7 +203,7 @@ public final class Reporter implements AutoCloseable {
      * @throws RefusedException if the service refuses that heartbeat
      */
     public Reporter start() {
-      Reporter reporter = new Reporter(this);
+      Reporter reporter = new Reporter(newMember(), serves, onLost);
       reporter.member.start(reporter.work);
       return reporter;
     }

@@ -1,0 +1,59 @@
+package io.github.coordsvc.client;
+
+import java.time.Duration;
+import java.util.List;
+
+/** Reports the runs of a job that a scheduler starts, such as cron. */
+public final class Job extends MemberBuilder<Job> {
+  private static final Duration LONGEST_PERIOD = Duration.ofDays(40);
+
+  private final String name;
+  private final Duration nextRunWithin;
+
+  /**
+   * The work of one run.
+   *
+   * @param <E> what it throws
+   */
+  @FunctionalInterface
+  public interface Run<E extends Exception> {
+    /** Does the work. The run fails if it throws. */
+    void run() throws E;
+  }
+
+  Job(Coordsvc settings, String name, Duration nextRunWithin) {
+    super(settings);
+    if (name.isBlank()) {
+      throw new IllegalArgumentException("the job has no name");
+    }
+    if (!nextRunWithin.isPositive() || nextRunWithin.compareTo(LONGEST_PERIOD) > 0) {
+      throw new IllegalArgumentException(
+          "nextRunWithin is " + nextRunWithin + "; give a time of up to 40 days");
+    }
+    this.name = name.strip();
+    this.nextRunWithin = nextRunWithin;
+  }
+
+  @Override
+  Job self() {
+    return this;
+  }
+
+  /**
+   * Does the work in this thread, and reports that as one run. It starts at once, whatever the
+   * service does. In an outage, its end waits for two minutes, or for a quarter of the job's time.
+   */
+  public <E extends Exception> void run(Run<E> work) throws E {
+    Member member = newMember();
+    member.nextRunWithin = Time.seconds(nextRunWithin);
+    Reporter reporter = new Reporter(member, List.of(name), lost -> {});
+    reporter.startRun();
+    boolean failed = true;
+    try {
+      work.run();
+      failed = false;
+    } finally {
+      reporter.endRun(failed);
+    }
+  }
+}

@@ -1,0 +1,44 @@
+import assert from "node:assert/strict";
+import { describe, test } from "node:test";
+import { job } from "../src/index.js";
+import { eventually, recorder, serve } from "./rig.js";
+
+describe("job", () => {
+  test("succeeds only if its work does, and passes the outcome on", async (t) => {
+    const service = await serve(t);
+    const options = { url: service.url, nextRunWithin: 3600 };
+    const condition = async () => (await service.call("/v1/groups/default")).health.reason;
+    await assert.rejects(
+      job("backup", options, () => Promise.reject(new Error("disk full"))),
+      /disk full/,
+    );
+    assert.match(await condition(), /without a worker/);
+    assert.equal(await job("backup", options, () => 7), 7);
+    assert.match(await condition(), /idle/);
+  });
+
+  test("repeats its result through an outage", async (t) => {
+    const service = await serve(t);
+    const network = await service.network();
+    await job("backup", { url: network.url, nextRunWithin: 3600, logger: recorder() }, async () => {
+      await eventually(async () => (await service.call("/v1/peers")).total);
+      network.requests = false;
+      setTimeout(() => (network.requests = true), 1500);
+    });
+    assert.match((await service.call("/v1/groups/default")).health.reason, /idle/);
+  });
+
+  test("runs and ends although its reports are refused", async (t) => {
+    const [service, logger] = [await serve(t), recorder()];
+    const options = { url: service.url, nextRunWithin: 3600, logger };
+    await job("x".repeat(300), options, () => eventually(() => logger.lines.length));
+    assert.match(logger.lines.at(-1)!, /refused the run's result/);
+  });
+
+  test("names a wrong period", async () => {
+    await assert.rejects(
+      job("backup", { nextRunWithin: NaN }, () => 0),
+      /nextRunWithin/,
+    );
+  });
+});
