@@ -56,6 +56,9 @@ type Peer struct {
 	StartedAt time.Time `json:"started_at,omitzero"`
 	// RunStarts records when the peer started each of its subscriptions. Read it with OpenRuns.
 	RunStarts RunStarts `json:"run_starts,omitzero"`
+	// WorkedSince is when a stale watched worker had begun its work. It stays if the process returns from a Cut, whose
+	// runs would otherwise look like those of a rollback.
+	WorkedSince time.Time `json:"worked_since,omitzero"`
 	// Crashes is in records of store format 5, and is nil once they are loaded.
 	Crashes *Crashes `json:"crashes,omitempty"`
 	// IDConflict is set if an old process keeps sending heartbeats after a new process has taken its instance id. The

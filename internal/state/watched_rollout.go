@@ -1,6 +1,7 @@
 package state
 
 import (
+	"cmp"
 	"iter"
 	"slices"
 	"time"
@@ -37,7 +38,9 @@ func (p *Peer) HasWatchedVersion() bool {
 }
 
 // WorksSince returns when the oldest of a peer's watched runs began, or else when its process started.
-func (p *Peer) WorksSince() time.Time { return model.Later(p.ProcessStart(), p.RunStarts.First) }
+func (p *Peer) WorksSince() time.Time {
+	return model.Later(p.ProcessStart(), cmp.Or(p.WorkedSince, p.RunStarts.First))
+}
 
 func (p *Peer) watchedVersionKeys(keys *table.Keys) {
 	if p.HasWatchedVersion() {

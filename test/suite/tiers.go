@@ -172,6 +172,7 @@ func tiers() []tier {
 				},
 				{
 					name: "slow", packages: all, tags: "e2e", env: "SIM_SEEDS=500 SIM_MINUTES=15 TEAM_SEEDS=500",
+					flags: "-timeout 1h",
 					takes: func(t test) bool { return isSlow(t) || growsWithSettings(t) },
 				},
 			},

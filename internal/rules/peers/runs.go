@@ -57,6 +57,21 @@ func updateRuns(d *state.Draft, old, p *state.Peer, end *state.ProcessEnd) {
 	}
 	change.Returned = end.How == state.CameBack && old.Version() == p.Version() && len(old.Serves) > 0
 	queueRunChange(d, old, p, &change)
+	if p != nil {
+		p.WorkedSince = workedSince(d, old, p, len(kept.Subscriptions) > len(ended), change.Returned)
+	}
+}
+
+// workedSince returns the value of that field for a peer's new record p, in which some runs go on or have returned.
+func workedSince(d *state.Draft, old, p *state.Peer, goOn, returned bool) time.Time {
+	switch {
+	case old == nil:
+	case p.Status == model.StatusStale && old.Status == model.StatusHealthy && len(old.Serves) > 0:
+		return old.WorksSince().UTC()
+	case p.Status == model.StatusStale, goOn, returned && d.Cuts.Explain(old):
+		return old.WorkedSince
+	}
+	return time.Time{}
 }
 
 func endRuns(

@@ -121,6 +121,8 @@ func (d *day) checkNoOverlap(run *replacementRun, w *worker) {
 		return
 	case run.from.Sub(w.heardAt) >= d.Timeout: // it worked on without a word, like a worker that is cut off
 		return
+	case d.wasCutShortlyBefore(run.from): // checkCuts knows whether enough workers have shared that
+		return
 	case d.Automation.UnderAgent && !w.startedUnheard:
 	case w.reportedAt.IsZero():
 		return

@@ -59,6 +59,12 @@ func (d *day) checkCuts() {
 	}
 }
 
+func (d *day) wasCutShortlyBefore(t time.Time) bool {
+	return slices.ContainsFunc(d.episodes, func(e episode) bool {
+		return e.surrounding.name == cutOfThePath && period{e.disturbed.from, e.disturbed.to.Add(d.Timeout)}.contains(t)
+	})
+}
+
 // wasHealthyAt reports whether a worker had been heard by a time, and still worked then.
 func (w *worker) wasHealthyAt(t time.Time) bool {
 	w.mu.Lock()
@@ -165,6 +171,7 @@ func TestCut_TheAlarmComesOnTimeAndBlamesNoVersion(t *testing.T) {
 		time.Sleep(10 * time.Second)
 		leader, _ := d.service.leader(false)
 		assert.Zero(t, leader.View().Crashes.Len())
+		assert.Nil(t, leader.View().Peers.OtherAtWork(group, "v1", began), "the old worker's return is no rollback")
 	})
 }
 

@@ -114,6 +114,8 @@ func drawRareHabits(d dice, t *team) {
 	}
 	if t.hasLongTimeout() {
 		t.Boot = 0 // such a worker would report its work only minutes later
+		// On the bus, it would not learn that the timeout is still short until the workload is applied.
+		t.SetsUpItself = t.SetsUpItself && !t.OverBus
 	}
 }
 
