@@ -161,6 +161,9 @@ func (d *day) checkNotEarly(run *replacementRun, earlier []replacementRun) {
 			last = w
 		}
 	}
+	if last.workedUntil.After(run.from) { // it was working unheard, which checkNoOverlap judges
+		return
+	}
 	failed := slices.ContainsFunc(earlier,
 		func(r replacementRun) bool { return r.id == last.id && r.intent == model.IntentHealthFailure })
 	orderly := d.Announces && last.noticeArrived && !last.crashed
