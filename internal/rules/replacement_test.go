@@ -305,3 +305,17 @@ func TestLostSubscriptions_APauseStopsAReplacement(t *testing.T) {
 	c.ends("r", model.IntentPreemption, true)
 	assert.Equal(t, "start[s]", c.asks("next"))
 }
+
+func TestDismissOrphan_IsTooLateOnceAReplacementHasTheWork(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, start, timeout)
+	w.beats(0, "a", 0, "s")
+	w.waits(timeout + 1)
+	require.NoError(t, w.entry(func(d *state.Draft) error {
+		k := model.PeerKey{Group: model.DefaultGroup, InstanceID: "r"}
+		_, err := w.rules.Takeover().Replace(d, k, []string{"s"})
+		a := w.peer("a")
+		require.ErrorIs(t, peers.DismissOrphan(d, a.Name(), a.Episode.Find("s").ID, "retired"), model.ErrEnded)
+		return err
+	}))
+}

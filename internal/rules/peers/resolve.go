@@ -65,7 +65,8 @@ func DismissOrphan(d *state.Draft, name, id, reason string) error {
 	}
 	p := *old
 	found := resolve(d, &p, model.ResolvedDismissed, "", func(o *state.Orphan) bool {
-		if o.ID != id {
+		// A worker may have taken the work earlier in this ledger entry, and the dismissal would not stop it.
+		if o.ID != id || d.Peers.Served(p.Group, o.Subscription, name) {
 			return false
 		}
 		o.Reason = reason

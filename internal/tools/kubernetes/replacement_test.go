@@ -20,17 +20,20 @@ func TestOnAClusterAReplacementStartsAsPrinted(t *testing.T) {
 	c, commands := startCluster(t, "embedded"), guide(t, "embedded")
 	const example = "deploy/examples/kubernetes/worker-agent.yaml"
 	// Kubernetes would expand the second name, unless it is escaped.
-	const watched = `sed 's/--each=.*/--subscriptions=daily,$$(ZONE)/; s/replicas: 3/replicas: 1/; /subscriptions: /s/\[.*/[]/' `
+	const watched = `sed 's/--each=.*/--subscriptions=daily,$$(ZONE)/; s/replicas: 3/replicas: 1/; ` +
+		`/subscriptions: /s/\[.*/[]/' `
 	c.run(commands[install], watched+example+" >watched.yaml",
 		strings.Replace(commands[workers], example, "watched.yaml", 1))
-	c.run(c.signIn(), "coordsvc workload set orders alert_after=1s", "kubectl config set-context --current --namespace orders",
+	c.run(c.signIn(), "coordsvc workload set orders alert_after=1s",
+		"kubectl config set-context --current --namespace orders",
 		"kubectl scale deployment invoices-worker --replicas 0")
 	shows := func(command, text string) func() bool {
 		return func() bool { return strings.Contains(c.run(c.signIn(), command), text) }
 	}
 	c.eventually("the work is orphaned", shows("coordsvc orphans orders", "daily"))
 
-	c.run(`UNCOVERED='daily,$(ZONE)'`, strings.Replace(string(recipe[1]), "deployment reports", "deployment invoices-worker", 1))
+	c.run(`UNCOVERED='daily,$(ZONE)'`,
+		strings.Replace(string(recipe[1]), "deployment reports", "deployment invoices-worker", 1))
 	c.eventually("the replacement runs", shows("coordsvc workers orders --status healthy", "replacement"))
 	assert.Contains(t, c.run(c.signIn(), "coordsvc workers orders --status healthy -o json"), `"$(ZONE)"`)
 
