@@ -1525,7 +1525,8 @@ paths:
       summary: Remove a member
       description: |
         The member's owner stops it, and its checkpoint is kept as a former value. If the workload or a worker also
-        lists the subscription by name, it keeps running. The name of an idle job retires that job.
+        lists the subscription by name, it keeps running. The name of a job retires that job, and deletes it from the
+        workload's `jobs`.
       responses:
         '204':
           description: The member is removed. Its handler has stopped once a GET of the subscription returns 404.
@@ -1605,6 +1606,48 @@ paths:
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
         '404': {$ref: '#/components/responses/NotFound'}
+        '422': {$ref: '#/components/responses/Invalid'}
+        '429': {$ref: '#/components/responses/Limited'}
+        '500': {$ref: '#/components/responses/Internal'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/workloads/{group}/subscriptions/{name}/dismiss:
+    parameters:
+      - {$ref: '#/components/parameters/GroupPath'}
+      - {$ref: '#/components/parameters/SubscriptionPath'}
+    post:
+      tags: [orphans]
+      operationId: dismissOutage
+      x-coordsvc-scopes: [operator]
+      x-coordsvc-binding: {covers: group, group: path.group}
+      x-coordsvc-audit: orphan.dismiss
+      summary: Dismiss a subscription's outage
+      description: |
+        For a job, this accepts its trouble and starts its period again, so the job is still watched. For any other
+        subscription, it dismisses all unresolved orphans. If nothing is wrong, the call changes nothing.
+      requestBody:
+        required: false
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/DismissRequest'}
+            examples:
+              why:
+                value: {reason: the next run will catch up}
+      responses:
+        '200':
+          description: The orphans that this call has dismissed. A job has none.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/OrphanList'}
+              examples:
+                job:
+                  value: {items: [], next_cursor: null, total: 0}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        '415': {$ref: '#/components/responses/UnsupportedMediaType'}
         '422': {$ref: '#/components/responses/Invalid'}
         '429': {$ref: '#/components/responses/Limited'}
         '500': {$ref: '#/components/responses/Internal'}
@@ -4727,12 +4770,12 @@ components:
           minimum: 0
           maximum: 3456000
           nullable: true
-          description: The same as in a shutdown notification. It lets coordsvc watch a job's first run too.
+          description: The same as in a shutdown notification. With an `incarnation`, it tells apart runs that overlap under one id.
         transient:
           type: boolean
           nullable: true
           description: |
-            The process is one run of a job. Unless it fails, the service emits no event for its start and end, and
+            The process is short-lived. Unless it fails, the service emits no event for its start and end, and
             forgets it 15 s after it has finished. Send it in every message. The default is false.
         incarnation:
           type: string
@@ -5368,6 +5411,13 @@ components:
           maxItems: 1000
           description: Names, or ranges such as `invoices-{0..15}`, for up to 10,000 names in 32 KiB. It may be empty.
           items: {type: string, minLength: 1, maxLength: 255}
+        jobs:
+          type: object
+          maxProperties: 1000
+          description: >-
+            The period of each job in seconds, which counts from its declaration and wins over what its runs send. A job
+            that is no longer listed is retired. A request without this key leaves the jobs as they are.
+          additionalProperties: {type: number, format: double, minimum: 1, maximum: 3456000}
         alert_after_seconds:
           type: number
           format: double
@@ -5472,6 +5522,10 @@ components:
         subscriptions:
           type: array
           items: {type: string}
+        jobs:
+          type: object
+          description: The period of each declared job in seconds. Absent for none.
+          additionalProperties: {type: number, format: double}
         alert_after_seconds: {type: number, format: double}
         start_within_seconds: {type: number, format: double}
         return_within_seconds: {type: number, format: double}
@@ -5786,6 +5840,7 @@ components:
           anyOf: [{$ref: '#/components/schemas/Work'}, {type: object, nullable: true, enum: [null]}]
         stalled: {type: boolean, description: 'It is behind and its position does not move, or its handler has stopped reporting.'}
         step: {$ref: '#/components/schemas/Step'}
+        job: {$ref: '#/components/schemas/Job'}
         undeclared: {type: boolean, description: "True if the subscription is only watched: no workload declares it, and no worker offers it."}
         left_by: {type: string, description: "The watched worker that has left the subscription, while it needs a new owner."}
         pinned_to: {type: string, description: 'The worker to which an operator has moved it, or is moving it. Balancing leaves it there.'}
@@ -5798,6 +5853,30 @@ components:
           type: array
           description: The newest first. Only the call that reads one subscription has it.
           items: {$ref: '#/components/schemas/Run'}
+    Job:
+      type: object
+      description: Present if the subscription is a job's.
+      required: [next_run_within_seconds, due_at]
+      properties:
+        next_run_within_seconds: {type: number, format: double}
+        due_at: {type: string, format: date-time, description: 'By when the next run must begin, or should have.'}
+        succeeded_at: {type: string, format: date-time, description: 'Absent if no run has succeeded.'}
+        trouble: {type: string, description: '`failed`, `missed` or `overran`. Absent for none. More may be added.'}
+        runs:
+          type: array
+          description: The last runs that have ended, the newest first. Only the call that reads one subscription has it.
+          items: {$ref: '#/components/schemas/JobRun'}
+    JobRun:
+      type: object
+      required: [instance_id, result, began_at, duration_seconds]
+      properties:
+        instance_id: {type: string}
+        version: {type: string, description: 'The run''s label `version`.'}
+        result: {type: string, description: '`succeeded`, `failed`, `interrupted` or `lost`. More may be added.'}
+        began_at: {type: string, format: date-time}
+        duration_seconds: {type: number, format: double, description: 'For a lost run, until its last heartbeat. It is 0 for a run without heartbeats.'}
+        exit_code: {type: integer}
+        stderr: {type: string, description: 'The last lines of standard error, if the run was no success and has reported them.'}
     Run:
       type: object
       description: |
@@ -6057,8 +6136,9 @@ components:
           nullable: true
           description: |
             Send it in the last notification of a job's run. The subscriptions are then idle instead of orphaned, until
-            this time has passed without another run. With the intent `health_failure`, the run has failed, and the
-            alarm shows the `exit_code` in `metadata`. The default is 0, which means that the worker is no job.
+            this time has passed without another run. With the intent `health_failure`, the run has failed, or was
+            interrupted if `metadata` has `"interrupted": true`. The alarm shows `exit_code` and `stderr` from `metadata`.
+            The default is 0, which means that the worker is no job.
     ShutdownReply:
       type: object
       required: [notification, status, outcome, time_remaining_seconds]

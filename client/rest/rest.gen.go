@@ -1615,7 +1615,7 @@ type HeartbeatRequest struct {
 	// LoadFactor The worker's load, as a finite number where 1 is full. The service only shows it.
 	LoadFactor *float64 `json:"load_factor,omitempty"`
 
-	// NextRunWithinSeconds The same as in a shutdown notification. It lets coordsvc watch a job's first run too.
+	// NextRunWithinSeconds The same as in a shutdown notification. With an `incarnation`, it tells apart runs that overlap under one id.
 	NextRunWithinSeconds *float64 `json:"next_run_within_seconds,omitempty"`
 
 	// Pending The subscriptions that the worker is starting or stopping. If a draining worker sends both lists, even empty
@@ -1642,7 +1642,7 @@ type HeartbeatRequest struct {
 	// Timestamp The sender's clock, with an offset. The default is the time of arrival.
 	Timestamp *string `json:"timestamp,omitempty"`
 
-	// Transient The process is one run of a job. Unless it fails, the service emits no event for its start and end, and
+	// Transient The process is short-lived. Unless it fails, the service emits no event for its start and end, and
 	// forgets it 15 s after it has finished. Send it in every message. The default is false.
 	Transient *bool `json:"transient,omitempty"`
 
@@ -1696,6 +1696,41 @@ type ImportRequest struct {
 
 // Intent The reason for a shutdown, from least to most urgent.
 type Intent string
+
+// Job Present if the subscription is a job's.
+type Job struct {
+	// DueAt By when the next run must begin, or should have.
+	DueAt                time.Time `json:"due_at"`
+	NextRunWithinSeconds float64   `json:"next_run_within_seconds"`
+
+	// Runs The last runs that have ended, the newest first. Only the call that reads one subscription has it.
+	Runs *[]JobRun `json:"runs,omitempty"`
+
+	// SucceededAt Absent if no run has succeeded.
+	SucceededAt *time.Time `json:"succeeded_at,omitempty"`
+
+	// Trouble `failed`, `missed` or `overran`. Absent for none. More may be added.
+	Trouble *string `json:"trouble,omitempty"`
+}
+
+// JobRun defines model for JobRun.
+type JobRun struct {
+	BeganAt time.Time `json:"began_at"`
+
+	// DurationSeconds For a lost run, until its last heartbeat. It is 0 for a run without heartbeats.
+	DurationSeconds float64 `json:"duration_seconds"`
+	ExitCode        *int    `json:"exit_code,omitempty"`
+	InstanceID      string  `json:"instance_id"`
+
+	// Result `succeeded`, `failed`, `interrupted` or `lost`. More may be added.
+	Result string `json:"result"`
+
+	// Stderr The last lines of standard error, if the run was no success and has reported them.
+	Stderr *string `json:"stderr,omitempty"`
+
+	// Version The run's label `version`.
+	Version *string `json:"version,omitempty"`
+}
 
 // Leader defines model for Leader.
 type Leader struct {
@@ -2159,6 +2194,9 @@ type Placement struct {
 	// FencingToken The token of the newest owner; 0 before the first.
 	FencingToken int64  `json:"fencing_token"`
 	Group        string `json:"group"`
+
+	// Job Present if the subscription is a job's.
+	Job *Job `json:"job,omitempty"`
 
 	// LeftBy The watched worker that has left the subscription, while it needs a new owner.
 	LeftBy *string `json:"left_by,omitempty"`
@@ -2738,8 +2776,9 @@ type ShutdownRequest struct {
 	Metadata *json.RawMessage `json:"metadata,omitempty"`
 
 	// NextRunWithinSeconds Send it in the last notification of a job's run. The subscriptions are then idle instead of orphaned, until
-	// this time has passed without another run. With the intent `health_failure`, the run has failed, and the
-	// alarm shows the `exit_code` in `metadata`. The default is 0, which means that the worker is no job.
+	// this time has passed without another run. With the intent `health_failure`, the run has failed, or was
+	// interrupted if `metadata` has `"interrupted": true`. The alarm shows `exit_code` and `stderr` from `metadata`.
+	// The default is 0, which means that the worker is no job.
 	NextRunWithinSeconds *float64 `json:"next_run_within_seconds,omitempty"`
 
 	// Subscriptions The subscriptions that the worker leaves. The default is the list in its last heartbeat.
@@ -3267,6 +3306,9 @@ type Workload struct {
 	// HeartbeatTimeoutSeconds Absent unless the workload sets it.
 	HeartbeatTimeoutSeconds *float64 `json:"heartbeat_timeout_seconds,omitempty"`
 
+	// Jobs The period of each declared job in seconds. Absent for none.
+	Jobs *map[string]float64 `json:"jobs,omitempty"`
+
 	// KeepRemovedSeconds Absent if it is 0.
 	KeepRemovedSeconds *float64 `json:"keep_removed_seconds,omitempty"`
 	LogsURL            *string  `json:"logs_url,omitempty"`
@@ -3362,6 +3404,9 @@ type WorkloadRequest struct {
 
 	// IfUpdatedAt Replace the workload only if its `updated_at` is still this time. An empty string requires that the group declares nothing. A dry run does not check this.
 	IfUpdatedAt *string `json:"if_updated_at,omitempty"`
+
+	// Jobs The period of each job in seconds, which counts from its declaration and wins over what its runs send. A job that is no longer listed is retired. A request without this key leaves the jobs as they are.
+	Jobs *map[string]float64 `json:"jobs,omitempty"`
 
 	// KeepRemovedSeconds A member that is added again within this time gets its checkpoint and its pause back. The default is 0.
 	KeepRemovedSeconds *float64 `json:"keep_removed_seconds,omitempty"`
@@ -4105,6 +4150,9 @@ type EditMembersJSONRequestBody = MemberEdit
 
 // PutMemberJSONRequestBody defines body for PutMember for application/json ContentType.
 type PutMemberJSONRequestBody = MemberRequest
+
+// DismissOutageJSONRequestBody defines body for DismissOutage for application/json ContentType.
+type DismissOutageJSONRequestBody = DismissRequest
 
 // MoveSubscriptionJSONRequestBody defines body for MoveSubscription for application/json ContentType.
 type MoveSubscriptionJSONRequestBody = MoveRequest
@@ -5490,7 +5538,8 @@ type ClientInterface interface {
 	// DeleteMember Remove a member
 	//
 	// The member's owner stops it, and its checkpoint is kept as a former value. If the workload or a worker also
-	// lists the subscription by name, it keeps running. The name of an idle job retires that job.
+	// lists the subscription by name, it keeps running. The name of a job retires that job, and deletes it from the
+	// workload's `jobs`.
 	//
 	// Corresponds with DELETE /v1/workloads/{group}/subscriptions/{name} (the `DeleteMember` operationId).
 	DeleteMember(ctx context.Context, group GroupPath, name SubscriptionPath, reqEditors ...RequestEditorFn) (*http.Response, error)
@@ -5524,6 +5573,26 @@ type ClientInterface interface {
 	//
 	// Corresponds with PUT /v1/workloads/{group}/subscriptions/{name} (the `PutMember` operationId).
 	PutMember(ctx context.Context, group GroupPath, name SubscriptionPath, body PutMemberJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// DismissOutageWithBody Dismiss a subscription's outage
+	//
+	// For a job, this accepts its trouble and starts its period again, so the job is still watched. For any other
+	// subscription, it dismisses all unresolved orphans. If nothing is wrong, the call changes nothing.
+	//
+	// Takes any type of body and a specified content type.
+	//
+	// Corresponds with POST /v1/workloads/{group}/subscriptions/{name}/dismiss (the `DismissOutage` operationId).
+	DismissOutageWithBody(ctx context.Context, group GroupPath, name SubscriptionPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// DismissOutage Dismiss a subscription's outage
+	//
+	// For a job, this accepts its trouble and starts its period again, so the job is still watched. For any other
+	// subscription, it dismisses all unresolved orphans. If nothing is wrong, the call changes nothing.
+	//
+	// Takes a body of the `application/json` content type.
+	//
+	// Corresponds with POST /v1/workloads/{group}/subscriptions/{name}/dismiss (the `DismissOutage` operationId).
+	DismissOutage(ctx context.Context, group GroupPath, name SubscriptionPath, body DismissOutageJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// ForceHandover Stop waiting for an owner that does not stop
 	//
@@ -8145,7 +8214,8 @@ func (c *Client) EditMembers(ctx context.Context, group GroupPath, body EditMemb
 // DeleteMember Remove a member
 //
 // The member's owner stops it, and its checkpoint is kept as a former value. If the workload or a worker also
-// lists the subscription by name, it keeps running. The name of an idle job retires that job.
+// lists the subscription by name, it keeps running. The name of a job retires that job, and deletes it from the
+// workload's `jobs`.
 //
 // Corresponds with DELETE /v1/workloads/{group}/subscriptions/{name} (the `DeleteMember` operationId).
 func (c *Client) DeleteMember(ctx context.Context, group GroupPath, name SubscriptionPath, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -8210,6 +8280,46 @@ func (c *Client) PutMemberWithBody(ctx context.Context, group GroupPath, name Su
 // Corresponds with PUT /v1/workloads/{group}/subscriptions/{name} (the `PutMember` operationId).
 func (c *Client) PutMember(ctx context.Context, group GroupPath, name SubscriptionPath, body PutMemberJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewPutMemberRequest(c.Server, group, name, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// DismissOutageWithBody Dismiss a subscription's outage
+//
+// For a job, this accepts its trouble and starts its period again, so the job is still watched. For any other
+// subscription, it dismisses all unresolved orphans. If nothing is wrong, the call changes nothing.
+//
+// Takes any type of body and a specified content type.
+//
+// Corresponds with POST /v1/workloads/{group}/subscriptions/{name}/dismiss (the `DismissOutage` operationId).
+func (c *Client) DismissOutageWithBody(ctx context.Context, group GroupPath, name SubscriptionPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewDismissOutageRequestWithBody(c.Server, group, name, contentType, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// DismissOutage Dismiss a subscription's outage
+//
+// For a job, this accepts its trouble and starts its period again, so the job is still watched. For any other
+// subscription, it dismisses all unresolved orphans. If nothing is wrong, the call changes nothing.
+//
+// Takes a body of the `application/json` content type.
+//
+// Corresponds with POST /v1/workloads/{group}/subscriptions/{name}/dismiss (the `DismissOutage` operationId).
+func (c *Client) DismissOutage(ctx context.Context, group GroupPath, name SubscriptionPath, body DismissOutageJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewDismissOutageRequest(c.Server, group, name, body)
 	if err != nil {
 		return nil, err
 	}
@@ -13744,6 +13854,60 @@ func NewPutMemberRequestWithBody(server string, group GroupPath, name Subscripti
 	return req, nil
 }
 
+// NewDismissOutageRequest calls the generic DismissOutage builder with application/json body
+func NewDismissOutageRequest(server string, group GroupPath, name SubscriptionPath, body DismissOutageJSONRequestBody) (*http.Request, error) {
+	var bodyReader io.Reader
+	buf, err := runtime.JSONMarshal(body)
+	if err != nil {
+		return nil, err
+	}
+	bodyReader = bytes.NewReader(buf)
+	return NewDismissOutageRequestWithBody(server, group, name, "application/json", bodyReader)
+}
+
+// NewDismissOutageRequestWithBody constructs an http.Request for the DismissOutage method, with any body, and a specified content type
+func NewDismissOutageRequestWithBody(server string, group GroupPath, name SubscriptionPath, contentType string, body io.Reader) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "group", group, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	var pathParam1 string
+
+	pathParam1, err = runtime.StyleParamWithOptions("simple", false, "name", name, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := "/v1/workloads/" + pathParam0 + "/subscriptions/" + pathParam1 + "/dismiss"
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodPost, queryURL.String(), body)
+	if err != nil {
+		return nil, err
+	}
+
+	req.Header.Add("Content-Type", contentType)
+
+	return req, nil
+}
+
 // NewForceHandoverRequest constructs an http.Request for the ForceHandover method
 func NewForceHandoverRequest(server string, group GroupPath, name SubscriptionPath) (*http.Request, error) {
 	var err error
@@ -15399,7 +15563,8 @@ type ClientWithResponsesInterface interface {
 	// DeleteMemberWithResponse Remove a member
 	//
 	// The member's owner stops it, and its checkpoint is kept as a former value. If the workload or a worker also
-	// lists the subscription by name, it keeps running. The name of an idle job retires that job.
+	// lists the subscription by name, it keeps running. The name of a job retires that job, and deletes it from the
+	// workload's `jobs`.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -15437,6 +15602,26 @@ type ClientWithResponsesInterface interface {
 	//
 	// Corresponds with PUT /v1/workloads/{group}/subscriptions/{name} (the `PutMember` operationId).
 	PutMemberWithResponse(ctx context.Context, group GroupPath, name SubscriptionPath, body PutMemberJSONRequestBody, reqEditors ...RequestEditorFn) (*PutMemberResponse, error)
+
+	// DismissOutageWithBodyWithResponse Dismiss a subscription's outage
+	//
+	// For a job, this accepts its trouble and starts its period again, so the job is still watched. For any other
+	// subscription, it dismisses all unresolved orphans. If nothing is wrong, the call changes nothing.
+	//
+	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/workloads/{group}/subscriptions/{name}/dismiss (the `DismissOutage` operationId).
+	DismissOutageWithBodyWithResponse(ctx context.Context, group GroupPath, name SubscriptionPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*DismissOutageResponse, error)
+
+	// DismissOutageWithResponse Dismiss a subscription's outage
+	//
+	// For a job, this accepts its trouble and starts its period again, so the job is still watched. For any other
+	// subscription, it dismisses all unresolved orphans. If nothing is wrong, the call changes nothing.
+	//
+	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/workloads/{group}/subscriptions/{name}/dismiss (the `DismissOutage` operationId).
+	DismissOutageWithResponse(ctx context.Context, group GroupPath, name SubscriptionPath, body DismissOutageJSONRequestBody, reqEditors ...RequestEditorFn) (*DismissOutageResponse, error)
 
 	// ForceHandoverWithResponse Stop waiting for an owner that does not stop
 	//
@@ -26934,6 +27119,152 @@ func (r PutMemberResponse) ContentType() string {
 	return ""
 }
 
+// DismissOutageResponse401Headers the declared response headers of an HTTP 401 response for DismissOutage
+type DismissOutageResponse401Headers struct {
+	WWWAuthenticate *string
+}
+
+// DismissOutageResponse409Headers the declared response headers of an HTTP 409 response for DismissOutage
+type DismissOutageResponse409Headers struct {
+	RetryAfter *int
+}
+
+// DismissOutageResponse429Headers the declared response headers of an HTTP 429 response for DismissOutage
+type DismissOutageResponse429Headers struct {
+	RetryAfter *int
+}
+
+// DismissOutageResponse503Headers the declared response headers of an HTTP 503 response for DismissOutage
+type DismissOutageResponse503Headers struct {
+	RetryAfter *int
+}
+
+type DismissOutageResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *OrphanList
+	// ApplicationProblemJSON400 the response for an HTTP 400 `application/problem+json` response
+	ApplicationProblemJSON400 *BadRequest
+	// ApplicationProblemJSON401 the response for an HTTP 401 `application/problem+json` response
+	ApplicationProblemJSON401 *Unauthorized
+	// ApplicationProblemJSON403 the response for an HTTP 403 `application/problem+json` response
+	ApplicationProblemJSON403 *Forbidden
+	// ApplicationProblemJSON404 the response for an HTTP 404 `application/problem+json` response
+	ApplicationProblemJSON404 *NotFound
+	// ApplicationProblemJSON409 the response for an HTTP 409 `application/problem+json` response
+	ApplicationProblemJSON409 *Conflict
+	// ApplicationProblemJSON413 the response for an HTTP 413 `application/problem+json` response
+	ApplicationProblemJSON413 *TooLarge
+	// ApplicationProblemJSON415 the response for an HTTP 415 `application/problem+json` response
+	ApplicationProblemJSON415 *UnsupportedMediaType
+	// ApplicationProblemJSON422 the response for an HTTP 422 `application/problem+json` response
+	ApplicationProblemJSON422 *Invalid
+	// ApplicationProblemJSON429 the response for an HTTP 429 `application/problem+json` response
+	ApplicationProblemJSON429 *Limited
+	// ApplicationProblemJSON500 the response for an HTTP 500 `application/problem+json` response
+	ApplicationProblemJSON500 *Internal
+	// ApplicationProblemJSON503 the response for an HTTP 503 `application/problem+json` response
+	ApplicationProblemJSON503 *Unavailable
+	// Headers401 the parsed response headers for an HTTP 401 response
+	Headers401 *DismissOutageResponse401Headers
+	// Headers409 the parsed response headers for an HTTP 409 response
+	Headers409 *DismissOutageResponse409Headers
+	// Headers429 the parsed response headers for an HTTP 429 response
+	Headers429 *DismissOutageResponse429Headers
+	// Headers503 the parsed response headers for an HTTP 503 response
+	Headers503 *DismissOutageResponse503Headers
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r DismissOutageResponse) GetJSON200() *OrphanList {
+	return r.JSON200
+}
+
+// GetApplicationProblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
+func (r DismissOutageResponse) GetApplicationProblemJSON400() *BadRequest {
+	return r.ApplicationProblemJSON400
+}
+
+// GetApplicationProblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
+func (r DismissOutageResponse) GetApplicationProblemJSON401() *Unauthorized {
+	return r.ApplicationProblemJSON401
+}
+
+// GetApplicationProblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
+func (r DismissOutageResponse) GetApplicationProblemJSON403() *Forbidden {
+	return r.ApplicationProblemJSON403
+}
+
+// GetApplicationProblemJSON404 returns the response for an HTTP 404 `application/problem+json` response
+func (r DismissOutageResponse) GetApplicationProblemJSON404() *NotFound {
+	return r.ApplicationProblemJSON404
+}
+
+// GetApplicationProblemJSON409 returns the response for an HTTP 409 `application/problem+json` response
+func (r DismissOutageResponse) GetApplicationProblemJSON409() *Conflict {
+	return r.ApplicationProblemJSON409
+}
+
+// GetApplicationProblemJSON413 returns the response for an HTTP 413 `application/problem+json` response
+func (r DismissOutageResponse) GetApplicationProblemJSON413() *TooLarge {
+	return r.ApplicationProblemJSON413
+}
+
+// GetApplicationProblemJSON415 returns the response for an HTTP 415 `application/problem+json` response
+func (r DismissOutageResponse) GetApplicationProblemJSON415() *UnsupportedMediaType {
+	return r.ApplicationProblemJSON415
+}
+
+// GetApplicationProblemJSON422 returns the response for an HTTP 422 `application/problem+json` response
+func (r DismissOutageResponse) GetApplicationProblemJSON422() *Invalid {
+	return r.ApplicationProblemJSON422
+}
+
+// GetApplicationProblemJSON429 returns the response for an HTTP 429 `application/problem+json` response
+func (r DismissOutageResponse) GetApplicationProblemJSON429() *Limited {
+	return r.ApplicationProblemJSON429
+}
+
+// GetApplicationProblemJSON500 returns the response for an HTTP 500 `application/problem+json` response
+func (r DismissOutageResponse) GetApplicationProblemJSON500() *Internal {
+	return r.ApplicationProblemJSON500
+}
+
+// GetApplicationProblemJSON503 returns the response for an HTTP 503 `application/problem+json` response
+func (r DismissOutageResponse) GetApplicationProblemJSON503() *Unavailable {
+	return r.ApplicationProblemJSON503
+}
+
+// GetBody returns the raw response body bytes
+func (r DismissOutageResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r DismissOutageResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r DismissOutageResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r DismissOutageResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
 // ForceHandoverResponse401Headers the declared response headers of an HTTP 401 response for ForceHandover
 type ForceHandoverResponse401Headers struct {
 	WWWAuthenticate *string
@@ -29639,7 +29970,8 @@ func (c *ClientWithResponses) EditMembersWithResponse(ctx context.Context, group
 // DeleteMemberWithResponse Remove a member
 //
 // The member's owner stops it, and its checkpoint is kept as a former value. If the workload or a worker also
-// lists the subscription by name, it keeps running. The name of an idle job retires that job.
+// lists the subscription by name, it keeps running. The name of a job retires that job, and deletes it from the
+// workload's `jobs`.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -29700,6 +30032,38 @@ func (c *ClientWithResponses) PutMemberWithResponse(ctx context.Context, group G
 		return nil, err
 	}
 	return ParsePutMemberResponse(rsp)
+}
+
+// DismissOutageWithBodyWithResponse Dismiss a subscription's outage
+//
+// For a job, this accepts its trouble and starts its period again, so the job is still watched. For any other
+// subscription, it dismisses all unresolved orphans. If nothing is wrong, the call changes nothing.
+//
+// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/workloads/{group}/subscriptions/{name}/dismiss (the `DismissOutage` operationId).
+func (c *ClientWithResponses) DismissOutageWithBodyWithResponse(ctx context.Context, group GroupPath, name SubscriptionPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*DismissOutageResponse, error) {
+	rsp, err := c.DismissOutageWithBody(ctx, group, name, contentType, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseDismissOutageResponse(rsp)
+}
+
+// DismissOutageWithResponse Dismiss a subscription's outage
+//
+// For a job, this accepts its trouble and starts its period again, so the job is still watched. For any other
+// subscription, it dismisses all unresolved orphans. If nothing is wrong, the call changes nothing.
+//
+// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/workloads/{group}/subscriptions/{name}/dismiss (the `DismissOutage` operationId).
+func (c *ClientWithResponses) DismissOutageWithResponse(ctx context.Context, group GroupPath, name SubscriptionPath, body DismissOutageJSONRequestBody, reqEditors ...RequestEditorFn) (*DismissOutageResponse, error) {
+	rsp, err := c.DismissOutage(ctx, group, name, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseDismissOutageResponse(rsp)
 }
 
 // ForceHandoverWithResponse Stop waiting for an owner that does not stop
@@ -41028,6 +41392,152 @@ func ParsePutMemberResponse(rsp *http.Response) (*PutMemberResponse, error) {
 		response.Headers429 = &headers
 	case rsp.StatusCode == 503:
 		var headers PutMemberResponse503Headers
+		if values := rsp.Header.Values("Retry-After"); len(values) > 0 {
+			var value int
+			if err := runtime.BindStyledParameterWithOptions("simple", "Retry-After", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RetryAfter = &value
+		}
+		response.Headers503 = &headers
+	}
+
+	return response, nil
+}
+
+// ParseDismissOutageResponse parses an HTTP response from a DismissOutageWithResponse call
+func ParseDismissOutageResponse(rsp *http.Response) (*DismissOutageResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &DismissOutageResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest OrphanList
+		if err := runtime.JSONUnmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
+		var dest BadRequest
+		if err := runtime.JSONUnmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON400 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
+		var dest Unauthorized
+		if err := runtime.JSONUnmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON401 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
+		var dest Forbidden
+		if err := runtime.JSONUnmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON403 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 404:
+		var dest NotFound
+		if err := runtime.JSONUnmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON404 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 409:
+		var dest Conflict
+		if err := runtime.JSONUnmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON409 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 413:
+		var dest TooLarge
+		if err := runtime.JSONUnmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON413 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 415:
+		var dest UnsupportedMediaType
+		if err := runtime.JSONUnmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON415 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 422:
+		var dest Invalid
+		if err := runtime.JSONUnmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON422 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 429:
+		var dest Limited
+		if err := runtime.JSONUnmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON429 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 500:
+		var dest Internal
+		if err := runtime.JSONUnmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON500 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 503:
+		var dest Unavailable
+		if err := runtime.JSONUnmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSON503 = &dest
+
+	}
+
+	switch {
+	case rsp.StatusCode == 401:
+		var headers DismissOutageResponse401Headers
+		if values := rsp.Header.Values("WWW-Authenticate"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "WWW-Authenticate", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.WWWAuthenticate = &value
+		}
+		response.Headers401 = &headers
+	case rsp.StatusCode == 409:
+		var headers DismissOutageResponse409Headers
+		if values := rsp.Header.Values("Retry-After"); len(values) > 0 {
+			var value int
+			if err := runtime.BindStyledParameterWithOptions("simple", "Retry-After", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RetryAfter = &value
+		}
+		response.Headers409 = &headers
+	case rsp.StatusCode == 429:
+		var headers DismissOutageResponse429Headers
+		if values := rsp.Header.Values("Retry-After"); len(values) > 0 {
+			var value int
+			if err := runtime.BindStyledParameterWithOptions("simple", "Retry-After", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RetryAfter = &value
+		}
+		response.Headers429 = &headers
+	case rsp.StatusCode == 503:
+		var headers DismissOutageResponse503Headers
 		if values := rsp.Header.Values("Retry-After"); len(values) > 0 {
 			var value int
 			if err := runtime.BindStyledParameterWithOptions("simple", "Retry-After", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: ""}); err != nil {

@@ -69,7 +69,9 @@ func (m *managedAgent) runTerm(leading context.Context, epoch int64, e *client.E
 	// The client stops leading a twentieth of the lease early, and the child is killed within half of that margin.
 	end := m.await(leading, c, e.Leads, m.opts.Lease/40)
 	t := term{end: end, failure: c.failure(end), interrupted: leading.Err() != nil}
-	if m.opts.Once && t.interrupted && end.exitCode() != 0 { // the job is not done, and no other agent will run it
+	if m.opts.isJob() && t.interrupted {
+		t.failure = end.asInterruption()
+	} else if m.opts.Once && t.interrupted && end.exitCode() != 0 { // it is not done, and no other agent will run it
 		t.failure = failedError{end}
 	}
 	return t

@@ -19,6 +19,8 @@ type exitStatus struct {
 	signal syscall.Signal // 0: it ended by itself
 	// stderrTail has the last lines of standard error, if Options.ReportStderr is set.
 	stderrTail string
+	// interrupted is true if the child is a job's run, and was asked to stop.
+	interrupted bool
 }
 
 // exitCode returns the agent's exit code for the child's end. For a signal, it follows the shells' convention.
@@ -49,11 +51,24 @@ type failedError struct{ exitStatus }
 
 func (f failedError) Error() string { return "the program failed: " + f.String() }
 
+// asInterruption returns the error for a job's run that was asked to stop. It has not done its work, whatever its exit
+// code says.
+func (e exitStatus) asInterruption() error {
+	e.interrupted = true
+	return failedError{e}
+}
+
 // Metadata describes the child's end for the shutdown notification.
 func (e exitStatus) Metadata() map[string]any {
 	m := map[string]any{"exit_code": e.exitCode()}
 	if e.signal != 0 {
 		m["signal"] = e.signal.String()
+	}
+	if e.interrupted {
+		m["interrupted"] = true
+	}
+	if e.stderrTail != "" && (e.interrupted || e.exitCode() != 0) {
+		m["stderr"] = e.stderrTail
 	}
 	return m
 }

@@ -252,7 +252,10 @@ func (a *agent) awaitChild(context.Context, client.Departure) error {
 	if a.child == nil {
 		return nil
 	}
-	if a.opts.isJob() && a.end.exitCode() != 0 { // a job that was stopped has not done its work
+	if a.opts.isJob() && a.leaving != nil {
+		return a.end.asInterruption()
+	}
+	if a.opts.isJob() && a.end.exitCode() != 0 {
 		return failedError{a.end}
 	}
 	if a.leaving != nil && a.end.signal == a.leaving { // a supervisor may have sent it before the agent did

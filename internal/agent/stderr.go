@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"unicode"
+
+	"github.com/coordsvc/coordsvc/internal/model"
 )
 
 // These limit the lines of standard error that are reported with a failure, to what the service stores.
@@ -26,14 +28,14 @@ func lastLines(stderr string) string {
 	for _, line := range slices.Backward(lines) {
 		line = strings.Join(strings.FieldsFunc(line, isBlank), " ")
 		if len(words) == maxStderrLines ||
-			len(words) > 0 && len(line+" | "+strings.Join(words, " | ")) > maxStderrBytes {
+			len(words) > 0 && len(line+model.LineSeparator+strings.Join(words, model.LineSeparator)) > maxStderrBytes {
 			break
 		}
 		if line != "" {
 			words = slices.Insert(words, 0, strings.ToValidUTF8(line[:min(len(line), maxStderrBytes)], ""))
 		}
 	}
-	return strings.Join(words, " | ")
+	return strings.Join(words, model.LineSeparator)
 }
 
 func isBlank(r rune) bool { return r == ' ' || !unicode.IsGraphic(r) }

@@ -25,7 +25,5 @@ func (h *handlers) GetGroupSubscription(
 	_ context.Context, r apigen.GetGroupSubscriptionRequestObject,
 ) (apigen.GetGroupSubscriptionResponseObject, error) {
 	p, runs, err := h.reader.AnyPlacement(model.SubscriptionKey{Group: r.Group, Subscription: r.Name})
-	out := placement(p)
-	out.Runs = new(mapSlice(runs, runBody))
-	return apigen.GetGroupSubscription200JSONResponse(out), err
+	return apigen.GetGroupSubscription200JSONResponse(h.placementWithRuns(&p, runs)), err
 }

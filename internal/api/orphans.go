@@ -91,3 +91,11 @@ func orphan(o query.Orphan) apigen.Orphan {
 		Claim:         optional(o.Claim, claim),
 	}
 }
+
+func (h *handlers) DismissOutage(
+	ctx context.Context, r apigen.DismissOutageRequestObject,
+) (apigen.DismissOutageResponseObject, error) {
+	k := model.SubscriptionKey{Group: r.Group, Subscription: r.Name}
+	dismissed, err := h.service.DismissOutage(ctx, k, wire.Value(wire.Value(r.Body).Reason))
+	return apigen.DismissOutage200JSONResponse{Items: mapSlice(dismissed, orphan), Total: len(dismissed)}, err
+}

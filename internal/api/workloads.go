@@ -25,7 +25,7 @@ func (h *handlers) PutWorkload(
 	wrong.Require("/subscriptions", b.Subscriptions != nil)
 	readSettings(*b, &w, &wrong)
 	opts := coordinator.DeclareOptions{
-		DryRun: wire.Value(r.Params.DryRun), Source: optional(b.Source, strings.TrimSpace),
+		DryRun: wire.Value(r.Params.DryRun), Source: optional(b.Source, strings.TrimSpace), KeepsJobs: b.Jobs == nil,
 	}
 	if wire.Value(b.Applied) {
 		opts.AppliedBy = auth.TeamOf(ctx).Applier()
@@ -40,6 +40,7 @@ func (h *handlers) PutWorkload(
 		return nil, err
 	}
 	w.Subscriptions = b.Subscriptions
+	w.Jobs = readPeriods(wire.Value(b.Jobs))
 	change, err := h.service.Declare(ctx, w, opts)
 	out := workload(&change.Workload)
 	out.Changes = &apigen.WorkloadChanges{
@@ -99,9 +100,7 @@ func (h *handlers) GetPlacement(
 ) (apigen.GetPlacementResponseObject, error) {
 	k := model.SubscriptionKey{Group: r.Group, Subscription: r.Name}
 	p, err := h.reader.Placement(k)
-	out := placement(p)
-	out.Runs = new(mapSlice(h.reader.Runs(k), runBody))
-	return apigen.GetPlacement200JSONResponse(out), err
+	return apigen.GetPlacement200JSONResponse(h.placementWithRuns(&p, h.reader.Runs(k))), err
 }
 
 func workload(w *query.Workload) apigen.Workload {
@@ -114,7 +113,7 @@ func workload(w *query.Workload) apigen.Workload {
 		UpdatedAt: timeOrNull(w.UpdatedAt), Counts: workloadCounts(w.Counts),
 		Capacity: capacity(w.Capacity), Health: groupHealth(&w.Health),
 		Source: orNull(w.Source), AppliedBy: orNull(string(w.AppliedBy)),
-		Watched: orNull(w.Watched),
+		Watched: orNull(w.Watched), Jobs: periodsBody(w.Jobs),
 	}, w.Settings())
 }
 
@@ -131,7 +130,7 @@ func placement(p query.Placement) apigen.Placement {
 		NextOwner: orNull(p.Next), ServedBy: orEmpty(p.ServedBy), MissingSince: timeOrNull(p.DownSince),
 		State: new(string(p.Status.State)), StateSince: timeOrNull(p.Status.Since), Cause: orNull(p.Status.Cause),
 		Reason: orNull(p.Status.Obstacle), Stalled: p.Status.State == health.Stalled,
-		RetryAt: timeOrNull(cmp.Or(p.StoppedBy, p.NotBefore)), Step: stepBody(&p),
+		RetryAt: timeOrNull(cmp.Or(p.StoppedBy, p.NotBefore)), Step: stepBody(&p), Job: jobBody(p.Job),
 	}
 	if p.Member != nil {
 		out.Member = new(true)

@@ -29,7 +29,11 @@ the objects with ---. If any object is invalid, nothing changes. An omitted sett
   group: orders
   subscriptions: ["invoices-{0..15}", stock]
 ` + exampleSettings() + `
-Only group and subscriptions are required, and that list may be empty.
+Only group and subscriptions are required, and that list may be empty. A group of jobs needs none:
+
+  group: nightly
+  jobs: {backup: 25h}
+
 
 ` + webhookExample,
 		Example: `  coordsvc apply -f coordsvc/ --dry-run

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"net/http"
 	"net/url"
 	"slices"
@@ -59,27 +60,13 @@ func orphanDismissCommand(s *streams) *cobra.Command {
 	var group []string
 	var reason string
 	cmd := &cobra.Command{
-		Use: "dismiss SUBSCRIPTION|ID...", Short: "Dismiss orphans that need no new worker, which ends their alarm",
+		Use: "dismiss SUBSCRIPTION|ID...", Short: "End the alarm of orphans that need no new worker, or of a job",
+		Long: `Dismiss orphans that need no new worker, which ends their alarm.
+For a job, accept its trouble and start its period again. To stop watching it, use workload remove.`,
 		Args:    cobra.MinimumNArgs(1),
 		Example: "  coordsvc orphans dismiss old-export --group orders --reason 'retired with v2'",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			open, err := fetchOrphans(cmd.Context(), client, client.groupsIn(cmd.Context(), group), false)
-			if err != nil {
-				return err
-			}
-			chosen, err := chooseOrphans(open, args)
-			if err != nil {
-				return err
-			}
-			for i := range chosen {
-				path := orphansPath + "/" + url.PathEscape(chosen[i].value.ID) + "/dismiss"
-				chosen[i], err = callFor[orphan](cmd.Context(), client,
-					request{method: http.MethodPost, path: path, body: rest.DismissRequest{Reason: nonBlank(reason)}})
-				if err != nil {
-					return fmt.Errorf("%d of %d orphans are dismissed: %w", i, len(chosen), err)
-				}
-			}
-			return printOrphans(client, chosen)
+			return dismissAll(cmd.Context(), client, client.groupsIn(cmd.Context(), group), args, reason)
 		},
 	}
 	cmd.Flags().StringArrayVar(&group, "group", nil, "the group; needed if several have an orphan of that name")
@@ -106,27 +93,86 @@ func printFormerOwners(ctx context.Context, client *clientFlags, group, name str
 	return printOrphans(client, all)
 }
 
-// chooseOrphans returns the orphans with the given subscription names or ids. It fails unless it finds all of them.
-func chooseOrphans(open []orphan, typed []string) (chosen []orphan, _ error) {
-	byName := map[string][]orphan{}
-	names := make([]string, 0, len(open))
-	for _, o := range open {
-		byName[o.value.ID] = append(byName[o.value.ID], o)
-		byName[o.value.Subscription] = append(byName[o.value.Subscription], o)
-		names = append(names, o.value.Subscription)
+// dismissal is one call that dismisses something. job is the name of the job that it is for, or "".
+type dismissal struct{ group, path, job string }
+
+// send returns the dismissed orphans.
+func (d dismissal) send(ctx context.Context, client *clientFlags, reason string) ([]orphan, error) {
+	r := request{method: http.MethodPost, path: d.path + "/dismiss", body: rest.DismissRequest{Reason: nonBlank(reason)}}
+	if strings.HasPrefix(d.path, orphansPath) {
+		one, err := callFor[orphan](ctx, client, r)
+		return []orphan{one}, err
 	}
-	for _, name := range splitNames(typed, func(name string) bool { return byName[name] != nil }) {
-		found := byName[name]
-		if found == nil {
-			return nil, &exitError{exitRefused, fmt.Errorf("nothing was dismissed, because %q is no open orphan%s",
-				name, cmp.Or(spelling.DidYouMean(name, names),
-					"; `coordsvc orphans` lists them. If a replacement runs it, `coordsvc drain` that worker first. "+
-						"An idle job is retired with `coordsvc workload remove`"))}
+	list, err := callFor[struct{ Items []orphan }](ctx, client, r)
+	return list.Items, err
+}
+
+func dismissAll(ctx context.Context, client *clientFlags, groups, typed []string, reason string) error {
+	possible, err := fetchDismissals(ctx, client, groups)
+	if err != nil {
+		return err
+	}
+	chosen, err := chooseDismissals(possible, typed)
+	if err != nil {
+		return err
+	}
+	dismissed := []orphan{}
+	for i, d := range chosen {
+		got, err := d.send(ctx, client, reason)
+		if err != nil {
+			return fmt.Errorf("%d of %d are dismissed: %w", i, len(chosen), err)
 		}
-		if slices.ContainsFunc(found, func(o orphan) bool { return o.value.Group != found[0].value.Group }) {
+		dismissed = append(dismissed, got...)
+		if d.job != "" {
+			client.printf("the trouble of the job %s in %s is dismissed, and its period starts again\n", d.job, d.group)
+		}
+	}
+	if len(dismissed) == 0 {
+		return client.printJSON(map[string]any{"items": dismissed})
+	}
+	return printOrphans(client, dismissed)
+}
+
+// fetchDismissals returns what can be dismissed, by each name or id under which it can.
+func fetchDismissals(ctx context.Context, client *clientFlags, groups []string) (map[string][]dismissal, error) {
+	open, err := fetchOrphans(ctx, client, groups, false)
+	if err != nil {
+		return nil, err
+	}
+	possible := map[string][]dismissal{}
+	byName := func(group, name, job string) {
+		d := dismissal{group, workloadPath(group) + "/subscriptions/" + url.PathEscape(name), job}
+		if !slices.Contains(possible[name], d) {
+			possible[name] = append(possible[name], d)
+		}
+	}
+	for i := range open {
+		o := &open[i].value
+		possible[o.ID] = []dismissal{{group: o.Group, path: itemPath(orphansPath, o.ID)}}
+		byName(o.Group, o.Subscription, "")
+	}
+	jobs, err := fetchJobsInTrouble(ctx, client, groups)
+	for i := range jobs {
+		byName(jobs[i].Group, jobs[i].Subscription, jobs[i].Subscription)
+	}
+	return possible, err
+}
+
+// chooseDismissals fails unless it finds all the typed names and ids.
+func chooseDismissals(possible map[string][]dismissal, typed []string) (chosen []dismissal, _ error) {
+	for _, name := range splitNames(typed, func(name string) bool { return possible[name] != nil }) {
+		switch found := possible[name]; len(found) {
+		case 0:
+			return nil, &exitError{exitRefused, fmt.Errorf(
+				"nothing was dismissed, because %q is no open orphan, and no job in trouble%s", name,
+				cmp.Or(spelling.DidYouMean(name, slices.Sorted(maps.Keys(possible))),
+					"; `coordsvc orphans` lists the orphans. If a replacement runs it, `coordsvc drain` that worker first. "+
+						"A job is retired with `coordsvc workload remove`"))}
+		case 1:
+			chosen = append(chosen, found[0])
+		default:
 			return nil, usageError("nothing was dismissed, because several groups have %q; give one with --group", name)
 		}
-		chosen = append(chosen, found...)
 	}
 	return chosen, nil
 }

@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"cmp"
 	"fmt"
 	"net/http"
 	"net/url"
@@ -63,10 +62,12 @@ func workloadShowCommand(s *streams) *cobra.Command {
 				return err
 			}
 			title := s.forReader(heading(&w.value))
-			undeclared := func(p decoded[rest.Placement]) bool { return p.value.Undeclared != nil }
-			if i := slices.IndexFunc(all, undeclared); i > 0 && !withUndeclared { // they follow the declared ones
-				s.warnf("workers have chosen %d more that the workload does not declare; --all lists them", len(all)-i)
-				all = all[:i]
+			isChosen := func(p decoded[rest.Placement]) bool { return p.value.Undeclared != nil && p.value.Job == nil }
+			// The declared subscriptions come first.
+			if n := len(all); n > 0 && all[0].value.Undeclared == nil && all[0].value.Job == nil && !withUndeclared {
+				if all = slices.DeleteFunc(all, isChosen); len(all) < n {
+					s.warnf("workers have chosen %d more that the workload does not declare; --all lists them", n-len(all))
+				}
 			}
 			all = slices.DeleteFunc(all, func(p decoded[rest.Placement]) bool { return !wanted(&p.value) })
 			slices.SortFunc(all, func(a, b decoded[rest.Placement]) int {
@@ -203,7 +204,11 @@ each run. For a dismissed subscription, list its orphans, with who dismissed it 
 			} else if err != nil {
 				return err
 			}
-			client.printf("%s\n%s", placementTable(p), runTable(*cmp.Or(p.value.Runs, new([]rest.Run))))
+			runs := runTable(wire.Value(p.value.Runs))
+			if job := p.value.Job; job != nil {
+				runs = jobRunTable(wire.Value(job.Runs))
+			}
+			client.printf("%s\n%s", placementTable(p), runs)
 			return client.printJSON(p)
 		},
 	}

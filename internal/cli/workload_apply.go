@@ -49,6 +49,7 @@ func (w *workloadStep) check(ctx context.Context, client *clientFlags) (err erro
 	default:
 		w.settings = changedSettings(settingsOf(&w.before), &w.after.value)
 	}
+	w.settings = append(w.settings, changedJobs(&w.before, &w.after.value)...)
 	return nil
 }
 

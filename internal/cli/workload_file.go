@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 
 	"go.yaml.in/yaml/v4"
@@ -24,6 +26,7 @@ type declaration struct {
 type workloadDocument struct {
 	Group         string             `yaml:"group"`
 	Subscriptions []subscriptionItem `yaml:"subscriptions"`
+	Jobs map[string]fileDuration `yaml:"jobs"`
 	// Settings has all other keys.
 	Settings map[string]yaml.Node `yaml:",inline"`
 }
@@ -53,17 +56,22 @@ func (r *setupReader) readWorkload(o origin) (declaration, error) {
 		return declaration{}, explainYAML(o.file, err)
 	}
 	doc.Group = cmp.Or(strings.TrimSpace(doc.Group), r.group)
-	if doc.Group == "" || doc.Subscriptions == nil {
-		return declaration{}, fmt.Errorf("%s: each workload needs group and subscriptions, which may be []", o.at("group"))
+	if doc.Group == "" || doc.Subscriptions == nil && doc.Jobs == nil {
+		return declaration{}, fmt.Errorf("%s: each workload needs group and subscriptions, which may be [], or jobs", o.at("group"))
 	}
 	w := doc.declaration(settings)
 	w.origin = o
 	return w, cmp.Or(r.refuseVariables(o, "group", w.group),
-		r.refuseVariables(o, "subscriptions", w.request.Subscriptions...))
+		r.refuseVariables(o, "subscriptions", w.request.Subscriptions...),
+		r.refuseVariables(o, "jobs", slices.Sorted(maps.Keys(doc.Jobs))...))
 }
 
 func (doc *workloadDocument) declaration(settings rest.WorkloadRequest) declaration {
 	w := declaration{group: doc.Group, request: settings}
+	w.request.Jobs = &map[string]float64{} // without the key, a deleted job would stay
+	for name, period := range doc.Jobs {
+		(*w.request.Jobs)[strings.TrimSpace(name)] = float64(period)
+	}
 	w.request.Subscriptions = []string{}
 	for _, item := range doc.Subscriptions {
 		name := strings.TrimSpace(item.text)
@@ -89,6 +97,7 @@ func readResponse(o origin, text string) (declaration, error) {
 	if err := cmp.Or(strict.Decode(&response), json.Unmarshal([]byte(text), &request)); err != nil {
 		return declaration{}, fmt.Errorf("%s: %w", o.file, err)
 	}
+	request.Jobs = cmp.Or(request.Jobs, &map[string]float64{})
 	request.Source = nil // only --source says that
 	return declaration{origin: o, group: response.Group, request: request}, nil
 }

@@ -41,7 +41,11 @@ func workloadFile(w *rest.Workload) (string, error) {
 	var text strings.Builder
 	encoder := yaml.NewEncoder(&text)
 	encoder.SetIndent(2)
-	err := encoder.Encode(map[string]any{"group": w.Group, "subscriptions": names})
+	document := map[string]any{"group": w.Group, "subscriptions": names}
+	if w.Jobs != nil {
+		document["jobs"] = jobPeriods(w)
+	}
+	err := encoder.Encode(document)
 	defaults := settingsOf(nil)
 	for i, setting := range settingsOf(w) {
 		isPlaced := !isTrue(w.Watched) && w.Capacity != nil && w.Capacity.Workers > 0

@@ -80,7 +80,7 @@ func withoutMembers(ctx context.Context, client *clientFlags, group string, name
 func workloadRemoveCommand(s *streams) *cobra.Command {
 	client := &clientFlags{streams: s}
 	cmd := &cobra.Command{
-		Use: "remove GROUP SUBSCRIPTION...", Short: "Remove members, which stops them, or retire idle jobs",
+		Use: "remove GROUP SUBSCRIPTION...", Short: "Remove members, which stops them, or retire jobs",
 		Args: cobra.MinimumNArgs(2),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			names, err := typedMembers(cmd, client, args[0], args[1:])

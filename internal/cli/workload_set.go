@@ -104,7 +104,7 @@ func readAssignments(args []string) (map[string]any, error) {
 			continue
 		}
 		i := slices.IndexFunc(all, func(s model.GroupSetting) bool { return s.Key == key })
-		if key == "group" || key == "subscriptions" {
+		if key == "group" || key == "subscriptions" || key == "jobs" {
 			return nil, usageError("change %s with `coordsvc workload apply`", key)
 		} else if i < 0 {
 			return nil, usageError("%w; see `coordsvc apply --help`", unknownSetting(key))

@@ -6,7 +6,6 @@ import (
 	"fmt"
 
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/state"
 )
 
 // ReceiveHeartbeat handles a heartbeat from the bus.
@@ -38,11 +37,11 @@ var errPremature = fmt.Errorf("%w: it is older than the connection, so it waits 
 
 // mustAwaitHeartbeat reports whether a shutdown notification that was queued in the broker must wait for its worker's
 // next heartbeat. The worker may have restarted under the same id since, which would make the notification obsolete. A
-// placed worker's new process runs nothing unasked, so its notification need not wait.
+// placed worker's new process runs nothing unasked, so its notification need not wait, and neither need a run's result.
 func (c *Coordinator) mustAwaitHeartbeat(n *model.Shutdown) bool {
 	timeout := c.rules.Timeout(c.View(), n.Group)
-	name := state.Name(n.Group, n.InstanceID)
-	return !c.monitor.Peer(name).Placed() && c.monitor.Presence.MayHaveMissedHeartbeat(name, timeout, n.InitiatedAt)
+	name := c.recordName(n.Key(), n.Incarnation)
+	return n.NextRunWithin == 0 && !c.monitor.Peer(name).Placed() && c.monitor.Presence.MayHaveMissedHeartbeat(name, timeout, n.InitiatedAt)
 }
 
 // ReceiveAssignment only logs an assignment from the bus. Workers may send assignments to each other, and the service

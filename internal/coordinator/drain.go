@@ -78,13 +78,14 @@ func (c *Coordinator) storeShutdown(ctx context.Context, n *model.Shutdown) (rep
 		outcome model.Outcome
 		peer    *state.Peer
 	}
-	name := state.Name(n.Group, n.InstanceID)
 	// A later heartbeat must not be merged into an earlier one, and so overtake the notification.
 	c.reports.stopMerging(repeatKey{n.Group, n.InstanceID, n.Incarnation})
 	metadata := model.MaskSecretsInJSON(n.Metadata)
 	done, err := commitDetached(ctx, c, n.Group, func(d *state.Draft) (result, error) {
 		notice := *n
 		notice.Metadata = metadata
+		notice.InstanceID = d.Peers.RecordID(n.Key(), n.Incarnation, n.NextRunWithin > 0)
+		name := state.Name(n.Group, notice.InstanceID)
 		if !notice.HasInFlight {
 			notice.InFlightCount = c.monitor.Presence.Newest(name).InFlightCount
 		}

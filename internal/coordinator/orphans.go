@@ -34,3 +34,29 @@ func (c *Coordinator) DismissOrphan(ctx context.Context, id, reason string) (que
 		return c.reader.DescribeOrphan(&d.State, o), nil
 	})
 }
+
+// DismissOutage ends a job's trouble, or else dismisses all orphans of a subscription, which it returns. Repeating the
+// call changes nothing.
+func (c *Coordinator) DismissOutage(ctx context.Context, k model.SubscriptionKey, reason string) ([]query.Orphan, error) {
+	if err := checkReason(reason); err != nil {
+		return nil, err
+	}
+	return commit(ctx, c, k.Group, func(d *state.Draft) (dismissed []query.Orphan, _ error) {
+		if job := d.Jobs.Of(k.Group, k.Subscription); job != nil {
+			peers.DismissJob(d, job, reason)
+			return nil, nil
+		}
+		if d.Row(k.Group, k.Subscription) == state.NoRow && d.Peers.OrphanOwner(k.Group, k.Subscription) == nil {
+			return nil, model.NotFound("subscription", k.Group+"/"+k.Subscription)
+		}
+		for p := peers.PeerWithOrphan(d, k); p != nil; p = peers.PeerWithOrphan(d, k) {
+			id := p.Episode.Find(k.Subscription).ID
+			if refused := peers.DismissOrphan(d, p.Name(), id, reason); refused != nil {
+				return nil, refused
+			}
+			o, _ := d.Orphan(id)
+			dismissed = append(dismissed, c.reader.DescribeOrphan(&d.State, o))
+		}
+		return dismissed, nil
+	})
+}

@@ -27,6 +27,8 @@ type DeclareOptions struct {
 	DryRun bool
 	// IfUpdatedAt makes the write conditional. See placement.CheckUnchanged.
 	IfUpdatedAt *time.Time
+	// KeepsJobs leaves the declared jobs as they are.
+	KeepsJobs bool
 	// Source and AppliedBy are the arguments of model.Origin.After.
 	Source    *string
 	AppliedBy model.Applier
@@ -49,6 +51,9 @@ func (o *DeclareOptions) originAfter(old *model.Workload) (model.Origin, error) 
 // Declare replaces a group's workload.
 func (c *Coordinator) Declare(ctx context.Context, w model.Workload, opts DeclareOptions) (WorkloadChange, error) {
 	w.Subscriptions = model.RemoveDuplicates(w.Subscriptions)
+	if len(w.Jobs) == 0 {
+		w.Jobs = nil // as in a stored workload
+	}
 	w.Origin = w.After(opts.Source, "") // for the check of its length
 	if err := c.opts.Limits.CheckWorkload(&w); err != nil {
 		return WorkloadChange{}, err
@@ -62,12 +67,16 @@ func (c *Coordinator) Declare(ctx context.Context, w model.Workload, opts Declar
 		Added:   slices.DeleteFunc(after, func(name string) bool { return had[name] }),
 		Removed: slices.DeleteFunc(before, func(name string) bool { return has[name] }),
 	}
-	setOrigin := func(s *state.State) (err error) {
-		w.Origin, err = opts.originAfter(new(s.Workloads.Of(w.Group)))
+	complete := func(s *state.State) (err error) {
+		old := s.Workloads.Of(w.Group)
+		if opts.KeepsJobs {
+			w.Jobs = old.Jobs
+		}
+		w.Origin, err = opts.originAfter(&old)
 		return err
 	}
 	if opts.DryRun {
-		err := setOrigin(v)
+		err := complete(v)
 		if err != nil {
 			return WorkloadChange{}, err
 		}
@@ -75,7 +84,7 @@ func (c *Coordinator) Declare(ctx context.Context, w model.Workload, opts Declar
 		return change, err
 	}
 	err := c.changeIn(ctx, w.Group, func(d *state.Draft) error {
-		if err := setOrigin(&d.State); err != nil {
+		if err := complete(&d.State); err != nil {
 			return err
 		}
 		if opts.IfUpdatedAt != nil {

@@ -2,7 +2,9 @@ package model
 
 import (
 	"fmt"
+	"maps"
 	"math"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -19,6 +21,8 @@ type Workload struct {
 	Group string `json:"group"`
 	// Subscriptions are names and ranges, as they were given.
 	Subscriptions []string `json:"subscriptions"`
+	// Jobs has the period of each declared job.
+	Jobs map[string]time.Duration `json:"jobs_ns,omitempty"`
 	// AlertAfter is how long a subscription may be unowned or stopping before an alarm is raised. StartWithin is how
 	// long it may take to start.
 	AlertAfter  time.Duration `json:"alert_after_ns"`
@@ -49,6 +53,9 @@ type Workload struct {
 func DefaultWorkload(group string) Workload {
 	return Workload{Group: group, AlertAfter: 30 * time.Second, StartWithin: 5 * time.Minute, StableFor: time.Minute}
 }
+
+// JobNames returns the names of the declared jobs, sorted.
+func (w Workload) JobNames() []string { return slices.Sorted(maps.Keys(w.Jobs)) }
 
 // ScalesToZero reports whether the group may be left without any work.
 func (w Workload) ScalesToZero() bool { return w.MinWorkers != nil && *w.MinWorkers == 0 }
@@ -152,6 +159,7 @@ func (l Limits) CheckWorkload(w *Workload) error {
 	var wrong FieldErrors
 	l.checkID(&wrong, "/group", w.Group)
 	l.checkPatterns(&wrong, "/subscriptions", w.Subscriptions)
+	l.checkJobs(&wrong, w)
 	if w.Source != "" {
 		l.checkID(&wrong, "/source", w.Source)
 	}
@@ -161,6 +169,29 @@ func (l Limits) CheckWorkload(w *Workload) error {
 		}
 	}
 	return wrong.Err()
+}
+
+func (l Limits) checkJobs(wrong *FieldErrors, w *Workload) {
+	names := w.JobNames()
+	if len(names) > maxPatterns || len(strings.Join(names, "")) > maxPatternBytes {
+		wrong.Add("/jobs", fmt.Sprintf("may have %d names and %d bytes", maxPatterns, maxPatternBytes))
+		return
+	}
+	for _, name := range names {
+		if fault := idProblem(name, l.IDBytes); fault != "" {
+			wrong.Add("/jobs", "has a name that "+fault)
+		} else if period := w.Jobs[name]; period < time.Second || period > MaxJobPeriod {
+			wrong.Add("/jobs"+escapePointer(name), fmt.Sprintf("must be from 1 second to %d days", MaxJobPeriod/day))
+		}
+	}
+	if len(names) == 0 || wrong.Err() != nil {
+		return
+	}
+	for _, name := range ranges.Expand(w.Subscriptions) {
+		if w.Jobs[name] > 0 {
+			wrong.Add("/jobs"+escapePointer(name), "is in subscriptions too, which are expected to run all the time")
+		}
+	}
 }
 
 func (l Limits) checkPatterns(wrong *FieldErrors, pointer string, patterns []string) {

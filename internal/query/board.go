@@ -35,7 +35,8 @@ type Board struct {
 	// Steps has the first few subscriptions whose handler is a step: the late ones, then those with errors, and then
 	// the others by name.
 	Steps model.List[Placement]
-	Jobs  model.List[Job]
+	// JobCount counts the group's jobs.
+	JobCount int
 }
 
 // SubscriptionTile is one subscription on a group's page, which is drawn as a square in the colour of its state.
@@ -85,7 +86,7 @@ func (rd *Reader) Board(group string, period Period) (Board, error) {
 	b := Board{
 		Workload: rd.DescribeWorkload(v, group), Progress: progressOf(v, group, now),
 		Causes: rd.causes(v, group, now), Rollouts: rd.rolloutRecords(v, group, now), Hour: rd.history.samplesOf(group),
-		Jobs: jobsOf(v, group, now),
+		JobCount: v.Jobs.CountIn(group),
 	}
 	for i := range b.Rollouts {
 		if b.Rollout != nil && b.Rollouts[i].Number == b.Rollout.Number {
@@ -172,7 +173,7 @@ func (rd *Reader) workerTiles(v *state.State, group string, now time.Time, work 
 		seat := *cmp.Or(work.byWorker[p.ID], &WorkerTile{ID: p.ID})
 		works := !p.Gone() || p.Leaving()
 		missed := p.Status == model.StatusStale && (p.HasOrphans() || now.Sub(p.Since) < staleShownFor)
-		if !works && !missed && len(seat.SubscriptionTiles) == 0 {
+		if !works && !missed && len(seat.SubscriptionTiles) == 0 || p.IsJobRun() {
 			continue
 		}
 		seat.Version = p.Version()

@@ -1,7 +1,7 @@
 package query
 
 import (
-	"time"
+	"slices"
 
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/rules/health"
@@ -15,14 +15,40 @@ type Job struct {
 	Status health.Status
 }
 
-// jobsOf returns the first of a group's jobs, sorted by name.
-func jobsOf(v *state.State, group string, now time.Time) model.List[Job] {
-	const shown = 50
-	all := v.Jobs.In(group)
-	list := model.List[Job]{Total: all.Len}
-	for _, job := range all.First(shown) {
-		k := model.SubscriptionKey{Group: group, Subscription: job.Subscription}
-		list.Items = append(list.Items, Job{*job, health.Of(v, now, k)})
+// JobRun is an ended run with the address of its logs, which is "" if the workload has no template for it.
+type JobRun struct {
+	state.JobRun
+
+	LogsURL string
+}
+
+// describeJob returns nil for nil.
+func (rd *Reader) describeJob(v *state.State, job *state.Job) *Job {
+	if job == nil {
+		return nil
 	}
-	return list
+	return &Job{*job, health.Of(v, rd.now(), model.SubscriptionKey{Group: job.Group, Subscription: job.Subscription})}
+}
+
+// Jobs returns one page of a group's jobs. Those with trouble come first.
+func (rd *Reader) Jobs(group string, p model.Page) (model.List[Job], error) {
+	v := rd.view()
+	list := listing[*state.Job, Job]{
+		kind: "j",
+		of:   state.Union(v.Jobs.WithTrouble(group, true).WithRank("0"), v.Jobs.WithTrouble(group, false).WithRank("1")),
+		show: func(job *state.Job) Job { return *rd.describeJob(v, job) },
+	}
+	return list.page(p)
+}
+
+// JobRuns returns the ended runs of a job, the newest first.
+func (rd *Reader) JobRuns(job *Job) (runs []JobRun) {
+	for _, run := range slices.Backward(job.Runs) {
+		logged := withLogs(rd.view(), rd.now(), &state.Run{
+			Group: job.Group, Subscription: job.Subscription, Process: state.Process{ID: run.ID},
+			RunState: state.RunState{Version: run.Version, GrantedAt: run.BeganAt}, EndedAt: run.EndedAt,
+		})
+		runs = append(runs, JobRun{run, logged.LogsURL})
+	}
+	return runs
 }

@@ -46,6 +46,9 @@ func (rd *Reader) LabelCounts(group, label string, limit int) (counts []LabelCou
 
 // countClass adds n peers with the same status and flags as p to a count.
 func countClass(to *LabelCount, p *state.Peer, n int) {
+	if p.IsJobRun() {
+		return
+	}
 	to.Total += n
 	to.Peers[shownStatus(p)] += n
 	if p.Overdue {

@@ -24,6 +24,8 @@ type Source interface {
 	Runs(k model.SubscriptionKey) []Run
 	Timeline(k model.SubscriptionKey, period Period) Timeline
 	Board(group string, period Period) (Board, error)
+	Jobs(group string, p model.Page) (model.List[Job], error)
+	JobRuns(job *Job) []JobRun
 	Causes(group string) []Cause
 	LastHour(group string) Hour
 	Progress(group string) Progress
@@ -257,6 +259,12 @@ func (t teamSource) Runs(k model.SubscriptionKey) []Run { return t.all.Runs(t.su
 func (t teamSource) Board(group string, period Period) (Board, error) {
 	return t.all.Board(t.visibleGroup(group), period)
 }
+
+func (t teamSource) Jobs(group string, p model.Page) (model.List[Job], error) {
+	return t.all.Jobs(t.visibleGroup(group), p)
+}
+
+func (t teamSource) JobRuns(job *Job) []JobRun { return t.all.JobRuns(job) }
 
 func (t teamSource) Timeline(k model.SubscriptionKey, period Period) Timeline {
 	return t.all.Timeline(t.subscription(k), period)

@@ -92,7 +92,7 @@ const maxNamed = 20
 // firstIDs returns the instance ids of the first maxNamed peers of a list, and the length of the whole list.
 func firstIDs(peers state.List[*state.Peer]) (ids []string, n int) {
 	for _, p := range peers.From("") {
-		ids = append(ids, p.ID)
+		ids = append(ids, p.InstanceID())
 		if len(ids) == maxNamed {
 			break
 		}

@@ -195,7 +195,7 @@ func (rd *Reader) Pinned(k model.PeerKey) (names []string) {
 func DescribeShutdown(p *state.Peer) *ShutdownView {
 	n := p.Drain
 	return &ShutdownView{
-		Group: p.Group, InstanceID: p.ID, Intent: n.Intent, InitiatedAt: n.InitiatedAt,
+		Group: p.Group, InstanceID: p.InstanceID(), Intent: n.Intent, InitiatedAt: n.InitiatedAt,
 		ExpectedCompletionAt: n.ExpectedCompletionAt, Deadline: n.Deadline, ReceivedAt: n.ReceivedAt,
 		Subscriptions: p.Serves, InFlightCount: n.InFlightCount, Metadata: n.Metadata, Incarnation: n.Incarnation,
 		FinishedAt: n.FinishedAt,

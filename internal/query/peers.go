@@ -116,7 +116,8 @@ func groupNames(v *state.State) iter.Seq[string] {
 
 func matchesPeerClass(q *PeerQuery, r *state.Peer) bool {
 	switch {
-	case q.Overdue && !r.Overdue,
+	case r.IsJobRun() && !q.Stuck && !q.Overdue,
+		q.Overdue && !r.Overdue,
 		q.Leaving && !r.Leaving(),
 		q.HideEnded && hasEnded(r),
 		q.Stuck && r.Stuck == nil,

@@ -25,6 +25,8 @@ type Subscription struct {
 	Orphan *Orphan
 	// Placement is nil unless the subscription is declared or offered.
 	Placement *Placement
+	// Job is nil unless the subscription is a job's.
+	Job *Job
 }
 
 // SubscriptionQuery filters and pages subscriptions that any peer lists. Order is by group, then name.
@@ -51,6 +53,7 @@ func (rd *Reader) Subscription(k model.SubscriptionKey) (Subscription, error) {
 func (rd *Reader) describeSubscription(v *state.State, k model.SubscriptionKey) Subscription {
 	sub := Subscription{Group: k.Group, Name: k.Subscription, Status: health.Of(v, rd.now(), k)}
 	name := state.Name(k.Group, k.Subscription)
+	sub.Job = rd.describeJob(v, v.Jobs.Get(name))
 	sub.ServedBy, sub.Serving = firstIDs(v.Peers.Serving(k.Group, k.Subscription))
 	sub.OtherBy, sub.Other = firstIDs(v.Peers.FormerlyServing(k.Group, k.Subscription))
 	if x := v.Placements.Get(name); x != nil && !x.Retired {
@@ -116,7 +119,7 @@ func (rd *Reader) Subscriptions(q SubscriptionQuery) (model.List[Subscription], 
 func (rd *Reader) OrphanedSubscriptions(group string) map[string][]string {
 	gone := map[string][]string{}
 	for _, p := range rd.view().Peers.Select(group, "", "", (*state.Peer).Gone).From("") {
-		if len(p.Serves) > 0 {
+		if len(p.Serves) > 0 && !p.IsJobRun() {
 			gone[p.ID] = p.Serves
 		}
 	}

@@ -99,7 +99,8 @@ func (rd *Reader) describeAny(v *state.State, now time.Time, k model.Subscriptio
 	if x := v.Placements.Get(state.Name(k.Group, k.Subscription)); x != nil {
 		return rd.DescribePlacement(v, x)
 	}
-	p := Placement{Status: health.Of(v, now, k), Undeclared: true}
+	p := Placement{Status: health.Of(v, now, k)}
+	p.Undeclared = v.Workloads.Of(k.Group).Jobs[k.Subscription] == 0
 	p.Group = k.Group
 	p.Subscription = k.Subscription
 	p.Phase = model.PhaseFree

@@ -12,7 +12,7 @@ const keptParts = 2
 
 // workerPrefix returns the hyphen-separated prefix that the ids of all of a group's workers share.
 func workerPrefix(v *state.State, group string) string {
-	all := v.Peers.Select(group, "", "", func(*state.Peer) bool { return true })
+	all := v.Peers.Select(group, "", "", func(p *state.Peer) bool { return !p.IsJobRun() })
 	for _, first := range all.First(1) {
 		parts := strings.SplitAfter(first.ID, "-")
 		for n := len(parts) - keptParts; n > 0; n-- {

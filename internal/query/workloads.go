@@ -70,6 +70,8 @@ type Placement struct {
 	// Step is nil unless the handler is a step. Late is how far the step is behind its schedule, or 0.
 	Step *state.Step
 	Late time.Duration
+	// Job is nil unless the subscription is a job's.
+	Job *Job
 }
 
 // Workload returns a group's workload, or ErrNotFound if the group neither declares nor offers subscriptions.
@@ -120,6 +122,7 @@ func (rd *Reader) DescribePlacement(v *state.State, x *state.Placement) Placemen
 
 // addPeers fills in which workers report a subscription and since when, its lag, and which worker has left it.
 func (rd *Reader) addPeers(v *state.State, p *Placement) {
+	p.Job = rd.describeJob(v, v.Jobs.Of(p.Group, p.Subscription))
 	p.ServedBy, _ = firstIDs(v.Peers.Serving(p.Group, p.Subscription))
 	if p.Status.Since.IsZero() { // only a watched worker's own record has the start of its run
 		for _, runner := range v.Peers.Runners(p.Group, p.Subscription, 1) {

@@ -1,6 +1,7 @@
 package rules
 
 import (
+	"strconv"
 	"testing"
 	"time"
 
@@ -8,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/rules/peers"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -32,6 +34,35 @@ func (l *timeline) reportsRun(intent model.Intent) {
 		Subscriptions: []string{"s"}, HasSubscriptions: true, NextRunWithin: jobPeriod,
 	})
 	l.passes(time.Minute)
+}
+
+// interrupts stops a run, which takes ten seconds to exit with 0. during is called meanwhile.
+func (l *timeline) interrupts(id string, during func()) {
+	n := model.Shutdown{
+		Group: model.DefaultGroup, InstanceID: id, Incarnation: id, Intent: model.IntentGraceful,
+		HasDrainTimeout: true, DrainTimeout: time.Hour,
+	}
+	l.announce(new(n))
+	l.passes(5 * time.Second)
+	during()
+	l.passes(5 * time.Second)
+	l.vanishes(id)
+	n.Intent, n.Finished, n.DrainTimeout, n.NextRunWithin = model.IntentHealthFailure, true, 0, jobPeriod
+	n.Metadata = []byte(`{"exit_code": 0, "interrupted": true, "stderr": "saving | got SIGTERM"}`)
+	l.announce(&n)
+}
+
+func (l *timeline) job() *state.Job { return l.draft.Jobs.Of(model.DefaultGroup, "s") }
+
+func (l *timeline) dismissesJob() {
+	require.NoError(l.t, l.entry(func(d *state.Draft) error {
+		peers.DismissJob(d, l.job(), "")
+		return nil
+	}))
+}
+
+func (l *timeline) declaresJob(period time.Duration) {
+	l.declare(func(w *model.Workload) { w.Jobs = map[string]time.Duration{"s": period} })
 }
 
 func (l *timeline) retiresJob() {
@@ -62,7 +93,8 @@ func TestUpdateJobs(t *testing.T) {
 		"good runs": {func(l *timeline) {
 			l.runs("a", good)
 			l.runs("b", good)
-			assert.Empty(l.t, l.journal("orphan.*"))
+			assert.Empty(l.t, l.journal("*"))
+			assert.Zero(l.t, l.draft.Peers.Len())
 		}, nil, idle},
 		"a missed run, after the retention": {func(l *timeline) {
 			l.rules.PeerRetention = time.Minute
@@ -71,7 +103,7 @@ func TestUpdateJobs(t *testing.T) {
 			assert.Nil(l.t, l.peer("a"))
 			assert.Regexp(l.t, idle, l.summary())
 			l.passes(time.Minute)
-			assert.Equal(l.t, []string{"5m10s detected [s]"}, l.journal("orphan.*"))
+			assert.Empty(l.t, l.journal("orphan.*"))
 		}, []string{"5m40s orphaned [s]"}, "^down: 1 job .* has missed a run, and last succeeded 5 min ago.*scheduler"},
 		"a run that is a little late": {func(l *timeline) {
 			l.runs("a", good)
@@ -124,7 +156,7 @@ func TestUpdateJobs(t *testing.T) {
 			l.starts("by hand", nil, "s")
 			l.exits("by hand", good)
 			l.passes(time.Minute)
-		}, []string{"40s orphaned [s]"}, "has lost its run on by hand"},
+		}, []string{"40s orphaned [s]"}, "was interrupted on by hand"},
 		"a retry hangs": {func(l *timeline) {
 			l.runs("a", good)
 			l.passes(3 * time.Minute)
@@ -136,7 +168,7 @@ func TestUpdateJobs(t *testing.T) {
 		"a dismissal of a declared job": {func(l *timeline) {
 			l.declare(nil, "s")
 			l.runs("a", bad)
-			l.dismisses("a", "s")
+			l.dismissesJob()
 			l.passes(time.Minute)
 			assert.Regexp(l.t, idle, l.summary())
 			l.passes(jobPeriod)
@@ -167,9 +199,112 @@ func TestUpdateJobs(t *testing.T) {
 		}, []string{"5m0s orphaned [s]"}, "has been running on a for 6 min"},
 		"a dismissal": {func(l *timeline) {
 			l.runs("a", bad)
-			l.dismisses("a", "s")
+			l.dismissesJob()
 			l.passes(10 * time.Minute)
-		}, []string{"40s orphaned [s]", "1m0s orphaned_ended [s]"}, "^fine: it has no subscriptions"},
+		}, []string{"40s orphaned [s]", "1m0s orphaned_ended [s]", "6m30s orphaned [s]"}, "has missed a run"},
+		"a dismissal of a run that hangs": {func(l *timeline) {
+			l.beginsRun("a")
+			l.passes(6 * time.Minute)
+			l.dismissesJob()
+			l.passes(6 * time.Minute)
+		}, []string{"5m0s orphaned [s]", "6m0s orphaned_ended [s]", "11m0s orphaned [s]"}, "running on a for 12 min"},
+		"good runs that overlap": {func(l *timeline) {
+			for _, id := range []string{"a", "b", "c"} {
+				l.beginsRun(id)
+				l.passes(time.Minute)
+			}
+			for _, id := range []string{"a", "b", "c"} {
+				l.exits(id, good)
+			}
+		}, nil, idle},
+		"a success that began before the failure": {func(l *timeline) {
+			l.beginsRun("a")
+			l.beginsRun("b")
+			l.passes(10 * time.Second)
+			l.exits("a", bad)
+			l.passes(10 * time.Second)
+			l.exits("b", good)
+			l.passes(time.Minute)
+		}, []string{"40s orphaned [s]"}, "failed on a"},
+		"many such successes": {func(l *timeline) {
+			for i := range 30 {
+				l.beginsRun(strconv.Itoa(i))
+			}
+			l.passes(10 * time.Second)
+			l.exits("0", bad)
+			for i := 1; i < 30; i++ {
+				l.exits(strconv.Itoa(i), good)
+			}
+			l.passes(time.Minute)
+			assert.Len(l.t, l.job().Runs, 20)
+		}, []string{"40s orphaned [s]"}, "failed on 0"},
+		"a run hangs behind good ones": {func(l *timeline) {
+			l.beginsRun("a")
+			for i := range 7 {
+				l.runs(strconv.Itoa(i), good)
+			}
+		}, []string{"5m0s orphaned [s]"}, "has been running on a"},
+		"an interrupted run": {func(l *timeline) {
+			l.beginsRun("a")
+			l.passes(10 * time.Second)
+			l.interrupts("a", func() { assert.Regexp(l.t, "^changing|^fine", l.summary()) })
+			l.passes(time.Minute)
+		}, []string{"50s orphaned [s]"}, "was interrupted on a .*its last line was: got SIGTERM. Find out"},
+		"a retry that begins before the interrupted run has exited": {func(l *timeline) {
+			l.beginsRun("a")
+			l.passes(10 * time.Second)
+			l.interrupts("a", func() { l.beginsRun("b") })
+			l.passes(time.Minute)
+			l.exits("b", good)
+			l.passes(time.Minute)
+		}, nil, idle},
+		"a retry that begins before the loss is noticed": {func(l *timeline) {
+			l.beginsRun("a")
+			l.passes(10 * time.Second)
+			l.vanishes("a")
+			l.passes(5 * time.Second)
+			l.beginsRun("b")
+			l.exits("b", good)
+			l.passes(2 * time.Minute)
+			assert.Equal(l.t, state.JobRunLost, l.job().Last().Result)
+		}, nil, idle},
+		"a lost run comes back": {func(l *timeline) {
+			l.beginsRun("a")
+			hb := l.vanishes("a")
+			l.passes(time.Minute)
+			l.alive["a"] = hb
+			l.passes(time.Minute)
+			l.exits("a", good)
+			require.Len(l.t, l.job().Runs, 1)
+			assert.Equal(l.t, 2*time.Minute, l.job().Last().Duration())
+		}, []string{"50s orphaned [s]", "1m5s orphaned_ended [s]"}, idle},
+		"a declared job never starts": {func(l *timeline) {
+			l.declaresJob(2 * time.Minute)
+			l.passes(time.Minute)
+			l.declare(func(w *model.Workload) {
+				w.Jobs, w.LogsURL = map[string]time.Duration{"s": 2 * time.Minute}, "https://logs.example"
+			})
+			l.passes(2 * time.Minute)
+		}, []string{"2m30s unserved [s]"}, "has missed a run, and has never succeeded"},
+		"the declared period wins, and outlasts a lasting worker": {func(l *timeline) {
+			l.declaresJob(10 * time.Minute)
+			l.runs("a", good)
+			l.passes(8 * time.Minute)
+			l.starts("b", nil, "s")
+			l.passes(11 * time.Minute)
+		}, []string{"19m0s unserved [s]"}, "has been running on b"},
+		"its declaration is deleted": {func(l *timeline) {
+			l.declaresJob(time.Hour)
+			l.runs("a", bad)
+			l.declare(nil)
+			l.passes(2 * time.Hour)
+		}, []string{"40s unserved [s]", "1m0s served [s]"}, "^fine: it has no subscriptions"},
+		"a declared job is retired": {func(l *timeline) {
+			l.declaresJob(time.Minute)
+			l.retiresJob()
+			l.passes(5 * time.Minute)
+			assert.Nil(l.t, l.draft.Workloads.Of(model.DefaultGroup).Jobs)
+		}, nil, "^fine: it has no subscriptions"},
 		"runs without heartbeats": {func(l *timeline) {
 			for _, intent := range []model.Intent{bad, good, good, bad, good} {
 				l.reportsRun(intent)

@@ -44,9 +44,9 @@ func (r *Rules) Reconcile(d *state.Draft) {
 		// First, apply the consequences of recent changes.
 		peers.RetireRemovedNames,
 		deploys.RecordExits,
+		peers.UpdateJobs,
 		r.reconcilePeers,
 		r.Peers().ReconcileOrphans,
-		r.Peers().UpdateJobs,
 		takeover.ReconcileClaims,
 		takeover.WithdrawUnwanted,
 		r.Takeover().ExpireClaims,

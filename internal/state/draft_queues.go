@@ -18,9 +18,10 @@ type dirty struct {
 	dirtyOrphans tree.Set
 	// dirtyPeers has the changed peers, in the order of their changes.
 	dirtyPeers []DirtyPeer
-	// dirtyJobs and dismissedJobs name the jobs to evaluate and to dismiss, and dirtyStaffing the groups whose workers
-	// must be counted.
-	dirtyJobs, dismissedJobs, dirtyStaffing tree.Set
+	// jobNews has the jobs to evaluate, in the order of their news.
+	jobNews []JobNews
+	// dirtyStaffing names the groups whose workers must be counted.
+	dirtyStaffing tree.Set
 	// dirtyClaims names the claims that the rules must check again, because a related record has changed.
 	dirtyClaims tree.Set
 	// dirtyAssigned names the assigned subscriptions whose orphans have been dismissed or removed.
@@ -198,7 +199,7 @@ func (d *Draft) EnqueueAll() {
 	}
 	d.enqueueOrphanedWork("")
 	d.enqueueWatchedGroups()
-	d.enqueueJobsIn()
+	d.enqueueAllJobs()
 	for group := range d.Workloads.All() {
 		d.enqueueStaffing(group)
 	}

@@ -10,6 +10,10 @@ func (s *State) registerFeatures() {
 		"It keeps its own records of alarms, so an alarm that is open at the rollback may page again, or stay open at "+
 			"your pager. Resolve such an alert by hand.",
 		(*Outage).Raised)
+	addWarning(&s.Workloads.Table, "declared-jobs",
+		"It doesn't know a workload's jobs, and takes their periods from their runs. Delete those that have never run "+
+			"from the workload first.",
+		func(w *Workload) bool { return len(w.Jobs) > 0 })
 	addWarning(&s.Webhooks.Table, "webhook-group-patterns",
 		"It sends a team's webhook only the events of the groups that the webhook names. Let the team add its "+
 			"groups by name, beside the pattern.",

@@ -99,3 +99,23 @@ func (x *Placement) migrateRun() {
 		x.Run.End = cmp.Or(x.Run.End, model.RunMoved)
 	}
 }
+
+// afterLoad turns the one run that format 8 remembers into the newest of Runs.
+func (j *Job) afterLoad() {
+	run := j.FormerLast
+	j.FormerLast = nil
+	if run == nil || !run.EndedAt.After(j.Last().EndedAt) {
+		return
+	}
+	run.BeganAt = run.EndedAt
+	j.SuccessBeganAt = j.SucceededAt
+	switch {
+	case run.EndedAt.Equal(j.SucceededAt):
+		run.Result = JobRunSucceeded
+	case j.Trouble == JobTrouble(JobRunLost):
+		run.Result, j.Trouble = JobRunLost, JobFailed
+	default:
+		run.Result, run.Dismissed = JobRunFailed, j.Trouble == ""
+	}
+	j.Runs = append(j.Runs, *run)
+}

@@ -272,6 +272,9 @@ func (p *Peer) mayRun() []string {
 	if p == nil || p.Drain == nil {
 		return nil
 	}
+	if p.isStoppingJobRun() {
+		return p.Serves
+	}
 	subs := slices.Clone(p.Pending)
 	for _, drop := range p.Drops {
 		if !drop.Due.IsZero() {

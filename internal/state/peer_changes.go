@@ -41,10 +41,7 @@ func (d *Draft) replacePeer(name string, p *Peer) {
 	d.enqueueStaffing(group)
 	d.enqueueOutagesOfPeer(old, p, changed, orphaned)
 	if d.Jobs.CountIn(group) > 0 {
-		d.enqueueKnownJobs(group, slices.Concat(changed, orphaned, dropped)...)
-	}
-	if p.IsJobRun() {
-		d.EnqueueJobs(p, p.served())
+		d.enqueueKnownJobs(group, slices.Concat(changed, orphaned, old.mayRun())...)
 	}
 	if old.episodeRef().Episode != nil || p.episodeRef().Episode != nil || cmp.Or(p, old).IsReplacement() {
 		d.takeoverGroups = append(d.takeoverGroups, group)

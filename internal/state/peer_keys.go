@@ -25,6 +25,9 @@ func (p *Peer) servedKeys(keys *table.Keys) {
 func (p *Peer) forEachSubscription(list func(sub, as string)) {
 	as := serving
 	if p.Status != model.StatusHealthy {
+		if p.IsJobRun() && !p.HasOrphans() {
+			return
+		}
 		as = served
 	}
 	for _, sub := range p.Serves {
@@ -105,7 +108,7 @@ func (p *Peer) removableKeys(keys *table.Keys) {
 }
 
 func (p *Peer) transientEndKeys(keys *table.Keys) {
-	if p.Transient && p.WorkFinished && len(p.Drops) == 0 && !p.HasOrphans() {
+	if (p.Transient || p.JobEnd() != nil) && p.WorkFinished && len(p.Drops) == 0 && !p.HasOrphans() {
 		keys.Add(timeKey(p.Since))
 	}
 }
@@ -138,8 +141,10 @@ func (p *Peer) episodeKeys(keys *table.Keys) {
 }
 
 func (p *Peer) countStatus(keys *table.Keys) {
-	keys.Count(1, p.Group, string(p.Status))
-	keys.Count(1, "", string(p.Status))
+	if !p.IsJobRun() || p.MayHaveRuns() { // a run that has ended is no worker that has stopped
+		keys.Count(1, p.Group, string(p.Status))
+		keys.Count(1, "", string(p.Status))
+	}
 	keys.Count(1, "", "")
 	keys.Count(1, p.Group, "")
 }

@@ -8,14 +8,15 @@ import (
 )
 
 // class returns a key part that encodes the peer's status and whether it is leaving, overdue, stuck, flapping, has
-// orphans or was replaced.
+// orphans, was replaced or is a job's run.
 func (p *Peer) class() string {
-	return string(p.Status) + flags(p.Leaving(), p.Overdue, p.Stuck != nil, p.Flapping, p.HasOrphans(), p.WasReplaced())
+	return string(p.Status) +
+		flags(p.Leaving(), p.Overdue, p.Stuck != nil, p.Flapping, p.HasOrphans(), p.WasReplaced(), p.IsJobRun())
 }
 
 // WasReplaced reports whether the peer is stale, and all of its subscriptions have been taken over or dismissed.
 func (p *Peer) WasReplaced() bool {
-	return p.Status == model.StatusStale && len(p.Serves) > 0 && !p.HasOrphans()
+	return p.Status == model.StatusStale && len(p.Serves) > 0 && !p.HasOrphans() && !p.IsJobRun()
 }
 
 // classKeys indexes a peer by its status and flags. It generates one key for each of the peer's labels, and one for

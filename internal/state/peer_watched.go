@@ -29,6 +29,8 @@ func (p *Peer) watchedSubscriptions(how string) (subs []string) {
 		return nil
 	case how == watchedRunning:
 		return p.served()
+	case how == watchedDraining && p.isStoppingJobRun():
+		return p.Serves
 	case how == watchedLeft:
 		subs = p.Dropped()
 	}

@@ -19,6 +19,9 @@ const (
 	SubscriptionBytes = nameBytes + plainBytes + nameBytes
 )
 
+// jobRunBytes is the memory of one ended run in a job's record.
+const jobRunBytes = 300
+
 // plusRecord adds the resources that a record uses in its group.
 func (b costs) plusRecord(record any) costs {
 	const memory = model.ResourceMemory
@@ -37,13 +40,13 @@ func (b costs) plusRecord(record any) costs {
 	case *Outage:
 		return b.plus(r.Group, memory, plainBytes)
 	case *Job:
-		return b.plus(r.Group, memory, plainBytes)
+		return b.plus(r.Group, memory, plainBytes+len(r.Runs)*jobRunBytes)
 	case *RefusedMessage:
 		return b.plus(r.Group, memory, plainBytes)
 	case *Assignment:
 		return b.plus(r.Group, memory, plainBytes+nameBytes*len(r.Subscriptions))
 	case *Workload:
-		return b.withNames(r.Group, ranges.Count(r.Subscriptions))
+		return b.withNames(r.Group, ranges.Count(r.Subscriptions)+len(r.Jobs))
 	case *Offer:
 		return b.withNames(r.Group, ranges.Count(r.CanServe))
 	case *Member:

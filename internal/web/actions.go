@@ -92,6 +92,8 @@ func actions() map[string]actionKind {
 		"cordon":           {"peer.cordon", (*form).askCordon},
 		"uncordon":         {"peer.uncordon", (*form).askUncordon},
 		"dismiss":          {"orphan.dismiss", (*form).askDismiss},
+		"dismiss-job": {"orphan.dismiss", (*form).askDismissJob},
+		"retire-job": {"member.delete", (*form).askRetireJob},
 		"assign":           {"assignment.create", (*form).askAssign},
 		"unassign":         {"assignment.withdraw", (*form).askUnassign},
 		"release":          {"claim.release", (*form).askRelease},

@@ -199,3 +199,7 @@ func hostileGroup() *stage {
 	b.Timeline.Tracks[0].Subscription, b.Timeline.Tracks[0].Spans[0].Run.ID = markup, markup
 	return s
 }
+
+func (s *stage) Jobs(string, model.Page) (list model.List[query.Job], _ error) { return list, nil }
+
+func (s *stage) JobRuns(*query.Job) []query.JobRun { return nil }

@@ -51,7 +51,7 @@ func (p *screen) groupPage() []node {
 	}
 }
 
-func hasOnlyJobs(b *query.Board) bool { return b.Jobs.Total > 0 && b.Jobs.Total >= b.Health.Total }
+func hasOnlyJobs(b *query.Board) bool { return b.JobCount > 0 && b.JobCount >= b.Health.Total }
 
 // leftWorkersInGroup is how many departed workers' orphans are listed on a group's page.
 const leftWorkersInGroup = 4
@@ -84,7 +84,7 @@ func groupTotals(b *query.Board) node {
 		countNoun(b.Health.Total, "subscription", "subscriptions"),
 		countNoun(countActive(b.WorkerTiles), "worker", "workers"))
 	return join(" · ", nodes(
-		pick(hasOnlyJobs(b), plural(b.Jobs.Total, "1 job", "{} jobs"), running),
+		pick(hasOnlyJobs(b), plural(b.JobCount, "1 job", "{} jobs"), running),
 		when(b.Health.Tally[state.RowIdle] > 0, textf("{} idle", b.Health.Tally[state.RowIdle])),
 		when(hasLimits(b), pick(room > 0, textf("room for {} more", room), textf("no room for more"))),
 		spareWorkers(b.Capacity.CanLose),
@@ -194,6 +194,7 @@ func (p *screen) groupSettings(w *query.Board) node {
 		fact("subscriptions", span("long", firstFew(w.Subscriptions, len(w.Subscriptions), namedInList, name))),
 	}
 	declared := w.Settings()
+	facts = append(facts, fact("jobs", span("long", firstFew(declared.JobNames(), len(w.Jobs), namedInList, name))))
 	defaults := model.DefaultWorkload(w.Group)
 	for _, setting := range model.WorkloadSettings() {
 		value := setting.Value(declared)

@@ -24,6 +24,8 @@ type Commands interface {
 	Uncordon(ctx context.Context, key model.PeerKey) error
 	ExpandNames(group string, patterns []string) (names []string, err error)
 	DismissOrphan(ctx context.Context, id, reason string) (query.Orphan, error)
+	DismissOutage(ctx context.Context, k model.SubscriptionKey, reason string) ([]query.Orphan, error)
+	RemoveMember(ctx context.Context, k model.SubscriptionKey) error
 	ReleaseClaim(ctx context.Context, id string) (query.Claim, error)
 	Assign(ctx context.Context, a model.Assignment) (state.Assignment, error)
 	WithdrawAssignment(ctx context.Context, id string) (state.Assignment, error)

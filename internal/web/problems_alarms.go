@@ -1,6 +1,7 @@
 package web
 
 import (
+	"net/url"
 	"strings"
 
 	"github.com/coordsvc/coordsvc/internal/model"
@@ -53,9 +54,9 @@ func (p *screen) outageRow(group string, t *health.Problem) *alarmRow {
 	case state.NoWorker:
 		a.remedies = dismiss
 	case state.JobInTrouble:
-		g, _ := p.counts(group)
 		a.subject, a.help = countNoun(t.Count, "job", "jobs"), "job"
-		a.remedies = pick(g.OpenOrphans > 0, dismiss, nil) // a run that is going leaves nothing to dismiss
+		a.details = p.at("/groups/" + url.PathEscape(group))
+		a.remedies = p.actionLink("Dismiss", "dismiss-job", paramGroup, group, paramAll, "1")
 	case state.LastWorkerLost:
 		a.subject, a.details = "The group", p.at("/peers", paramGroup, group)
 		a.remedies = p.actionLink("Forget", "forget", paramPeer, pairValue(group, t.Worker))

@@ -28,6 +28,9 @@ func (p *screen) subscription() []node {
 		p.failed(nameNotFound(err, "subscription"))
 		return nil
 	}
+	if s.Job != nil {
+		return p.jobPage(s.Job, p.eventPanel(only, events))
+	}
 	st := stateStatus(&s.Status)
 	why := p.whyNotServed(&s)
 	if s.Placement == nil && s.Serving == 0 && former.Total > 0 {

@@ -1616,7 +1616,7 @@ type HeartbeatRequest struct {
 	// LoadFactor The worker's load, as a finite number where 1 is full. The service only shows it.
 	LoadFactor *float64 `json:"load_factor,omitempty"`
 
-	// NextRunWithinSeconds The same as in a shutdown notification. It lets coordsvc watch a job's first run too.
+	// NextRunWithinSeconds The same as in a shutdown notification. With an `incarnation`, it tells apart runs that overlap under one id.
 	NextRunWithinSeconds *float64 `json:"next_run_within_seconds,omitempty"`
 
 	// Pending The subscriptions that the worker is starting or stopping. If a draining worker sends both lists, even empty
@@ -1643,7 +1643,7 @@ type HeartbeatRequest struct {
 	// Timestamp The sender's clock, with an offset. The default is the time of arrival.
 	Timestamp *string `json:"timestamp,omitempty"`
 
-	// Transient The process is one run of a job. Unless it fails, the service emits no event for its start and end, and
+	// Transient The process is short-lived. Unless it fails, the service emits no event for its start and end, and
 	// forgets it 15 s after it has finished. Send it in every message. The default is false.
 	Transient *bool `json:"transient,omitempty"`
 
@@ -1697,6 +1697,41 @@ type ImportRequest struct {
 
 // Intent The reason for a shutdown, from least to most urgent.
 type Intent string
+
+// Job Present if the subscription is a job's.
+type Job struct {
+	// DueAt By when the next run must begin, or should have.
+	DueAt                time.Time `json:"due_at"`
+	NextRunWithinSeconds float64   `json:"next_run_within_seconds"`
+
+	// Runs The last runs that have ended, the newest first. Only the call that reads one subscription has it.
+	Runs *[]JobRun `json:"runs,omitempty"`
+
+	// SucceededAt Absent if no run has succeeded.
+	SucceededAt *time.Time `json:"succeeded_at,omitempty"`
+
+	// Trouble `failed`, `missed` or `overran`. Absent for none. More may be added.
+	Trouble *string `json:"trouble,omitempty"`
+}
+
+// JobRun defines model for JobRun.
+type JobRun struct {
+	BeganAt time.Time `json:"began_at"`
+
+	// DurationSeconds For a lost run, until its last heartbeat. It is 0 for a run without heartbeats.
+	DurationSeconds float64 `json:"duration_seconds"`
+	ExitCode        *int    `json:"exit_code,omitempty"`
+	InstanceID      string  `json:"instance_id"`
+
+	// Result `succeeded`, `failed`, `interrupted` or `lost`. More may be added.
+	Result string `json:"result"`
+
+	// Stderr The last lines of standard error, if the run was no success and has reported them.
+	Stderr *string `json:"stderr,omitempty"`
+
+	// Version The run's label `version`.
+	Version *string `json:"version,omitempty"`
+}
 
 // Leader defines model for Leader.
 type Leader struct {
@@ -2160,6 +2195,9 @@ type Placement struct {
 	// FencingToken The token of the newest owner; 0 before the first.
 	FencingToken int64  `json:"fencing_token"`
 	Group        string `json:"group"`
+
+	// Job Present if the subscription is a job's.
+	Job *Job `json:"job,omitempty"`
 
 	// LeftBy The watched worker that has left the subscription, while it needs a new owner.
 	LeftBy *string `json:"left_by,omitempty"`
@@ -2739,8 +2777,9 @@ type ShutdownRequest struct {
 	Metadata *json.RawMessage `json:"metadata,omitempty"`
 
 	// NextRunWithinSeconds Send it in the last notification of a job's run. The subscriptions are then idle instead of orphaned, until
-	// this time has passed without another run. With the intent `health_failure`, the run has failed, and the
-	// alarm shows the `exit_code` in `metadata`. The default is 0, which means that the worker is no job.
+	// this time has passed without another run. With the intent `health_failure`, the run has failed, or was
+	// interrupted if `metadata` has `"interrupted": true`. The alarm shows `exit_code` and `stderr` from `metadata`.
+	// The default is 0, which means that the worker is no job.
 	NextRunWithinSeconds *float64 `json:"next_run_within_seconds,omitempty"`
 
 	// Subscriptions The subscriptions that the worker leaves. The default is the list in its last heartbeat.
@@ -3268,6 +3307,9 @@ type Workload struct {
 	// HeartbeatTimeoutSeconds Absent unless the workload sets it.
 	HeartbeatTimeoutSeconds *float64 `json:"heartbeat_timeout_seconds,omitempty"`
 
+	// Jobs The period of each declared job in seconds. Absent for none.
+	Jobs *map[string]float64 `json:"jobs,omitempty"`
+
 	// KeepRemovedSeconds Absent if it is 0.
 	KeepRemovedSeconds *float64 `json:"keep_removed_seconds,omitempty"`
 	LogsURL            *string  `json:"logs_url,omitempty"`
@@ -3363,6 +3405,9 @@ type WorkloadRequest struct {
 
 	// IfUpdatedAt Replace the workload only if its `updated_at` is still this time. An empty string requires that the group declares nothing. A dry run does not check this.
 	IfUpdatedAt *string `json:"if_updated_at,omitempty"`
+
+	// Jobs The period of each job in seconds, which counts from its declaration and wins over what its runs send. A job that is no longer listed is retired. A request without this key leaves the jobs as they are.
+	Jobs *map[string]float64 `json:"jobs,omitempty"`
 
 	// KeepRemovedSeconds A member that is added again within this time gets its checkpoint and its pause back. The default is 0.
 	KeepRemovedSeconds *float64 `json:"keep_removed_seconds,omitempty"`
@@ -4116,6 +4161,9 @@ type EditMembersJSONRequestBody = MemberEdit
 // PutMemberJSONRequestBody defines body for PutMember for application/json ContentType.
 type PutMemberJSONRequestBody = MemberRequest
 
+// DismissOutageJSONRequestBody defines body for DismissOutage for application/json ContentType.
+type DismissOutageJSONRequestBody = DismissRequest
+
 // MoveSubscriptionJSONRequestBody defines body for MoveSubscription for application/json ContentType.
 type MoveSubscriptionJSONRequestBody = MoveRequest
 
@@ -4427,6 +4475,9 @@ type ServerInterface interface {
 	// PutMember Add a member, or replace its config
 	// (PUT /v1/workloads/{group}/subscriptions/{name})
 	PutMember(ctx echo.Context, group GroupPath, name SubscriptionPath) error
+	// DismissOutage Dismiss a subscription's outage
+	// (POST /v1/workloads/{group}/subscriptions/{name}/dismiss)
+	DismissOutage(ctx echo.Context, group GroupPath, name SubscriptionPath) error
 	// ForceHandover Stop waiting for an owner that does not stop
 	// (POST /v1/workloads/{group}/subscriptions/{name}/force-handover)
 	ForceHandover(ctx echo.Context, group GroupPath, name SubscriptionPath) error
@@ -6724,6 +6775,30 @@ func (w *ServerInterfaceWrapper) PutMember(ctx echo.Context) error {
 	return err
 }
 
+// DismissOutage converts echo context to params.
+func (w *ServerInterfaceWrapper) DismissOutage(ctx echo.Context) error {
+	var err error
+	// ------------- Path parameter "group" -------------
+	var group GroupPath
+
+	err = runtime.BindStyledParameterWithOptions("simple", "group", ctx.Param("group"), &group, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationPath, Explode: false, Required: true, Type: "string", Format: "", ValueIsUnescaped: ctx.Request().URL.RawPath == ""})
+	if err != nil {
+		return echo.NewHTTPError(http.StatusBadRequest, fmt.Sprintf("Invalid format for parameter group: %s", err))
+	}
+
+	// ------------- Path parameter "name" -------------
+	var name SubscriptionPath
+
+	err = runtime.BindStyledParameterWithOptions("simple", "name", ctx.Param("name"), &name, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationPath, Explode: false, Required: true, Type: "string", Format: "", ValueIsUnescaped: ctx.Request().URL.RawPath == ""})
+	if err != nil {
+		return echo.NewHTTPError(http.StatusBadRequest, fmt.Sprintf("Invalid format for parameter name: %s", err))
+	}
+
+	// Invoke the callback with all the unmarshaled arguments
+	err = w.Handler.DismissOutage(ctx, group, name)
+	return err
+}
+
 // ForceHandover converts echo context to params.
 func (w *ServerInterfaceWrapper) ForceHandover(ctx echo.Context) error {
 	var err error
@@ -6967,6 +7042,7 @@ func RegisterHandlersWithOptions(router EchoRouter, si ServerInterface, options 
 	router.DELETE(options.BaseURL+"/v1/workloads/:group/subscriptions/:name", wrapper.DeleteMember, options.OperationMiddlewares["deleteMember"]...)
 	router.GET(options.BaseURL+"/v1/workloads/:group/subscriptions/:name", wrapper.GetPlacement, options.OperationMiddlewares["getPlacement"]...)
 	router.PUT(options.BaseURL+"/v1/workloads/:group/subscriptions/:name", wrapper.PutMember, options.OperationMiddlewares["putMember"]...)
+	router.POST(options.BaseURL+"/v1/workloads/:group/subscriptions/:name/dismiss", wrapper.DismissOutage, options.OperationMiddlewares["dismissOutage"]...)
 	router.POST(options.BaseURL+"/v1/workloads/:group/subscriptions/:name/force-handover", wrapper.ForceHandover, options.OperationMiddlewares["forceHandover"]...)
 	router.POST(options.BaseURL+"/v1/workloads/:group/subscriptions/:name/move", wrapper.MoveSubscription, options.OperationMiddlewares["moveSubscription"]...)
 	router.POST(options.BaseURL+"/v1/workloads/:group/subscriptions/:name/pause", wrapper.PauseSubscription, options.OperationMiddlewares["pauseSubscription"]...)
@@ -9534,6 +9610,30 @@ func (response PutMember200JSONResponse) VisitPutMemberResponse(w http.ResponseW
 	return err
 }
 
+type DismissOutageRequestObject struct {
+	Group GroupPath        `json:"group"`
+	Name  SubscriptionPath `json:"name"`
+	Body  *DismissOutageJSONRequestBody
+}
+
+type DismissOutageResponseObject interface {
+	VisitDismissOutageResponse(w http.ResponseWriter) error
+}
+
+type DismissOutage200JSONResponse OrphanList
+
+func (response DismissOutage200JSONResponse) VisitDismissOutageResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := runtime.JSONMarshalWrite(&buf, response); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/json")
+	w.WriteHeader(200)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
 type ForceHandoverRequestObject struct {
 	Group GroupPath        `json:"group"`
 	Name  SubscriptionPath `json:"name"`
@@ -9930,6 +10030,9 @@ type StrictServerInterface interface {
 	// PutMember Add a member, or replace its config
 	// (PUT /v1/workloads/{group}/subscriptions/{name})
 	PutMember(ctx context.Context, request PutMemberRequestObject) (PutMemberResponseObject, error)
+	// DismissOutage Dismiss a subscription's outage
+	// (POST /v1/workloads/{group}/subscriptions/{name}/dismiss)
+	DismissOutage(ctx context.Context, request DismissOutageRequestObject) (DismissOutageResponseObject, error)
 	// ForceHandover Stop waiting for an owner that does not stop
 	// (POST /v1/workloads/{group}/subscriptions/{name}/force-handover)
 	ForceHandover(ctx context.Context, request ForceHandoverRequestObject) (ForceHandoverResponseObject, error)
@@ -13233,6 +13336,58 @@ func (sh *strictHandler) PutMember(ctx echo.Context, group GroupPath, name Subsc
 		return err
 	} else if validResponse, ok := response.(PutMemberResponseObject); ok {
 		return validResponse.VisitPutMemberResponse(ctx.Response())
+	} else if response != nil {
+		return fmt.Errorf("unexpected response type: %T", response)
+	}
+	return nil
+}
+
+// DismissOutage operation middleware
+func (sh *strictHandler) DismissOutage(ctx echo.Context, group GroupPath, name SubscriptionPath) error {
+	var request DismissOutageRequestObject
+
+	request.Group = group
+	request.Name = name
+
+	var body DismissOutageJSONRequestBody
+	var err error
+	if binder, ok := ctx.Echo().Binder.(*echo.DefaultBinder); ok {
+		// A request validator built on kin-openapi's openapi3filter with
+		// KeepValidatedValue leaves the value it validated on the body. Bind
+		// that value, matching member names exactly, so the handler receives
+		// what was validated instead of a second, case-insensitive decode.
+		// Otherwise bind only the request body, so that path and query
+		// parameters are not also bound into the body struct.
+		if vb, ok := ctx.Request().Body.(interface{ ValidatedValue() any }); !ok || runtime.BindJSONValue(vb.ValidatedValue(), &body) != nil {
+			err = binder.BindBody(ctx, &body)
+		}
+	} else {
+		// A custom binder is installed on the Echo instance; defer to it
+		// entirely, since echo.Binder does not expose body-only binding and
+		// the binder may do more than decode (for example call ctx.Validate).
+		err = ctx.Bind(&body)
+	}
+	if err != nil {
+		if !errors.Is(err, io.EOF) {
+			return err
+		}
+	} else {
+		request.Body = &body
+	}
+
+	handler := func(ctx echo.Context, request any) (any, error) {
+		return sh.ssi.DismissOutage(ctx.Request().Context(), request.(DismissOutageRequestObject))
+	}
+	for _, middleware := range sh.middlewares {
+		handler = middleware(handler, "DismissOutage")
+	}
+
+	response, err := handler(ctx, request)
+
+	if err != nil {
+		return err
+	} else if validResponse, ok := response.(DismissOutageResponseObject); ok {
+		return validResponse.VisitDismissOutageResponse(ctx.Response())
 	} else if response != nil {
 		return fmt.Errorf("unexpected response type: %T", response)
 	}

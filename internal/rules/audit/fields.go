@@ -65,6 +65,9 @@ func allFields(record any) (objectKey, fields) {
 		return objectKey{"subscription", r.Group, r.Subscription}, placementFields(r)
 	case *state.Peer:
 		return objectKey{"peer", r.Group, r.ID}, peerFields(r)
+	case *state.Job:
+		return objectKey{"job", r.Group, r.Subscription},
+			fields{"period": r.Within.String(), "trouble": string(r.Trouble), "dismiss_reason": r.DismissReason}
 	case *state.Directive:
 		return objectKey{"directive", r.Group, r.ID},
 			fields{"type": r.Type, "reason": r.Reason, "expires_at": r.ExpiresAt}
@@ -94,6 +97,9 @@ func allFields(record any) (objectKey, fields) {
 
 func workloadFields(w *state.Workload) fields {
 	f := fields{"subscriptions": w.Subscriptions, "source": w.Source, "applied_by": string(w.AppliedBy)}
+	for name, period := range w.Jobs {
+		f["jobs."+name] = period.String()
+	}
 	for _, setting := range model.WorkloadSettings() {
 		value := setting.Value(&w.Workload)
 		switch d := value.(type) {

@@ -41,10 +41,7 @@ func (t *Problem) adviseOnRivals(s *state.State, c *state.Conflict, rivals []*st
 		return
 	}
 	old := slices.MinFunc(rivals, func(a, b *state.Peer) int { return a.WorksSince().Compare(b.WorksSince()) })
-	switch {
-	case s.Jobs.Of(c.Group, c.Subscription) != nil:
-		t.Advice = "A run of the job has begun before the last one had ended. Stop " + shortName(old.ID) + " if it hangs."
-	case slices.ContainsFunc(rivals, func(p *state.Peer) bool { return p.Version() != old.Version() }):
+	if slices.ContainsFunc(rivals, func(p *state.Peer) bool { return p.Version() != old.Version() }) {
 		t.Advice = "The workers have different versions. Stop " + shortName(old.ID) +
 			", and let your deploys stop the " +
 			"old worker before they start the new one, as Kubernetes does with the strategy Recreate."

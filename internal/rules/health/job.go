@@ -9,12 +9,15 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// statusOfJob returns the status of a job's subscription, unless a run is going and no alarm is open.
+// statusOfJob returns the status of a job's subscription, unless a run has stalled.
 func statusOfJob(s *state.State, now time.Time, k model.SubscriptionKey) (_ Status, found bool) {
 	job := s.Jobs.Of(k.Group, k.Subscription)
 	alarmed := s.Outages.Of(k.Group, k.Subscription).Raised()
-	if job == nil || !job.IsIdle() && job.Trouble == "" || !job.StartedAt.IsZero() && !alarmed {
+	if job == nil {
 		return Status{}, false
+	}
+	if job.IsRunning() && (!alarmed || job.Trouble == "") {
+		return Status{State: Served, Since: job.StartedAt}, !s.Stalls.Any(k.Group, k.Subscription)
 	}
 	status := Status{Since: job.DownSince, Cause: "the job " + peers.DescribeJob(job, now), NeedsPerson: alarmed}
 	switch job.Trouble {
@@ -25,7 +28,7 @@ func statusOfJob(s *state.State, now time.Time, k model.SubscriptionKey) (_ Stat
 		status.State = Waiting
 	case state.JobOverran:
 		status.State = Stalled
-	case state.JobFailed, state.JobLost:
+	case state.JobFailed:
 		status.State = Failing
 	}
 	return status, true
@@ -48,10 +51,13 @@ func (t *Problem) describeJobs(s *state.State, now time.Time, some []*state.Outa
 	}
 	t.Advice = map[state.JobTrouble]string{
 		state.JobFailed:  "Read the job's log.",
-		state.JobLost:    "Find out what has killed that run.",
 		state.JobMissed:  "Check the job's scheduler.",
 		state.JobOverran: "Stop that run if it hangs, or else raise its next_run_within.",
-	}[job.Trouble] + " The alarm ends when a run succeeds."
+	}[job.Trouble]
+	if open := job.OpenFailures(); job.Trouble == state.JobFailed && open[len(open)-1].Result != state.JobRunFailed {
+		t.Advice = "Find out what has stopped that run."
+	}
+	t.Advice += " The alarm ends when a run succeeds."
 	if s.Workloads.Declares(group, job.Subscription) {
 		t.Advice += " If the job is no longer needed, remove it from the workload's subscriptions, and then run "
 	} else {

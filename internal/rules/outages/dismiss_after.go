@@ -24,8 +24,7 @@ func DismissalTime(d *state.Draft, o state.OrphanRef) time.Time {
 }
 
 func isStillWanted(s *state.State, group, sub string) bool {
-	return s.Wanted(group, sub) || s.Placements.LookUp(group, sub) != nil || s.Crashes.Of(group, sub).IsLoop() ||
-		s.Jobs.Of(group, sub) != nil
+	return s.Wanted(group, sub) || s.Placements.LookUp(group, sub) != nil || s.Crashes.Of(group, sub).IsLoop()
 }
 
 // hasCrashed is also true for a replacement that has not finished its work, because it is there only after a crash.
@@ -81,7 +80,7 @@ func (r *review) dismissExpired() {
 // an orphan, as a standby does. p may be nil.
 func NoteIdleCrash(d *state.Draft, p *state.Peer) {
 	if p == nil || p.Episode == nil || len(p.Episode.Orphans) > 0 || !p.TimedOut() && !p.AnnouncedFailure() ||
-		!p.IsWatched() || d.Now.Sub(p.Since) > time.Minute || !lacksAnyWorker(d, p.Group) {
+		!p.IsWatched() || p.IsJobRun() || d.Now.Sub(p.Since) > time.Minute || !lacksAnyWorker(d, p.Group) {
 		return
 	}
 	o := *cmp.Or(d.Outages.Of(p.Group, state.AnyWork), &state.Outage{Group: p.Group, Subscription: state.AnyWork})

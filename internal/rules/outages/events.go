@@ -28,7 +28,8 @@ func newAlarm(d *state.Draft, o *state.Outage, cause state.OutageCause, since ti
 		Event: model.EventSubscriptionOrphaned, InstanceID: o.Worker,
 	}
 	x := d.Placements.LookUp(o.Group, o.Subscription)
-	if x == nil && (o.Subscription != state.AnyWork || len(d.Workloads.Of(o.Group).Subscriptions) == 0) {
+	w := d.Workloads.Of(o.Group)
+	if x == nil && w.Jobs[o.Subscription] == 0 && (o.Subscription != state.AnyWork || len(w.Subscriptions) == 0) {
 		return a
 	}
 	a.Event = model.EventSubscriptionUnserved
@@ -126,7 +127,7 @@ func reasonOfEnd(s *state.State, o *state.Outage) string {
 	switch row := s.Row(o.Group, o.Subscription); {
 	case row == state.RowPaused:
 		return "paused"
-	case o.Subscription == state.AnyWork:
+	case o.Subscription == state.AnyWork, s.Jobs.Get(o.Name()) != nil:
 	case row == state.NoRow, !s.Wanted(o.Group, o.Subscription) && !s.Peers.HasWatchedRunner(o.Group, o.Subscription):
 		return "retired"
 	}

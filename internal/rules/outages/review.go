@@ -77,7 +77,7 @@ func (r *review) detect() (cause state.OutageCause, since time.Time) {
 	case job != nil:
 		r.Stops = state.Stops{}
 		r.Worker = job.Runner
-		if job.Trouble != "" && (r.Raised() || r.isDue(peers.JobTroubleDue(r.d, job))) {
+		if job.Trouble != "" && (r.Raised() || r.isDue(peers.JobTroubleDue(&r.d.State, job))) {
 			return state.JobInTrouble, job.DownSince
 		}
 		return "", time.Time{}

@@ -101,7 +101,7 @@ func lastLost(s *state.State, group string, n int) (ids []string) {
 	leftAt := map[*state.Peer]time.Time{}
 	var lost []*state.Peer
 	for _, p := range s.Peers.All(group) {
-		if !p.IsStaff() && !p.HasFinishedJob() && (p.Episode != nil || len(p.Drops) > 0) {
+		if !p.IsStaff() && !p.IsJobRun() && (p.Episode != nil || len(p.Drops) > 0) {
 			lost = append(lost, p)
 			leftAt[p] = p.LastSeen
 			if p.Gone() {

@@ -9,12 +9,12 @@ import (
 )
 
 // UpdateConflicts records a conflict for each subscription that several healthy peers serve, and ends it once only one
-// does. A group with shared subscriptions has no conflicts.
+// does. Jobs and shared subscriptions have no conflicts.
 func (r Rules) UpdateConflicts(d *state.Draft, group string, subs []string) {
 	shared := r.Settings(d, group).Shared
 	for _, sub := range subs {
 		var by []string
-		if !shared {
+		if !shared && d.Jobs.Of(group, sub) == nil {
 			by = rivalIDs(d, group, sub)
 		}
 		name := state.Name(group, sub)

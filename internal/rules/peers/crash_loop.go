@@ -59,7 +59,7 @@ func queueExitForStreaks(d *state.Draft, old, p *state.Peer, end *state.ProcessE
 // first crash is counted only once another process takes it over, so that a network outage does not write a streak for
 // every subscription.
 func countedAtTimeout(d *state.Draft, p *state.Peer) []string {
-	subs := p.Dropped()
+	subs := slices.Concat(p.Dropped(), d.JobsAmong(p.Group, p.Serves...))
 	for i := range p.Episode.Orphans {
 		o := &p.Episode.Orphans[i]
 		if !o.Dropped && (o.State == model.OrphanResolved || d.Crashes.Of(p.Group, o.Subscription) != nil) {

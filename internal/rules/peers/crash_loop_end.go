@@ -32,6 +32,9 @@ func isStillNeeded(d *state.Draft, streak *state.CrashStreak) bool {
 	if sub == state.AnyWork {
 		return d.Peers.CountWatched(group) > 0 || d.Peers.LookUp(group, streak.Last.ID) != nil
 	}
+	if job := d.Jobs.Of(group, sub); job != nil { // its streak raises no alarm, and only judges a version
+		return !job.IsIdle()
+	}
 	return d.Peers.IsWatchedSubscription(group, sub) && d.Row(group, sub) != state.RowPaused
 }
 

@@ -198,7 +198,7 @@ func (r Rules) shouldRejoin(d *state.Draft, p *state.Peer, hb *model.Heartbeat, 
 
 // emitStatus emits the event for a change of a peer's status. p already has the new status.
 func emitStatus(d *state.Draft, t model.EventType, p *state.Peer, from model.Status) {
-	if p.Transient {
+	if p.Transient || p.IsJobRun() {
 		return
 	}
 	data := model.EventData{

@@ -101,7 +101,7 @@ func OpenDrops(d *state.Draft) {
 		p := *old
 		subs := forgetDrops(&p, func(drop state.Drop) bool { return !drop.Due.IsZero() && !d.Now.Before(drop.Due) })
 		subs = slices.DeleteFunc(subs, func(sub string) bool {
-			return d.Peers.Served(p.Group, sub, "") || whyNotWanted(d, &p, sub) != "" ||
+			return d.Peers.Served(p.Group, sub, "") || whyNotWanted(d, &p, sub) != "" || isJobWork(&d.State, &p, sub) ||
 				PeerWithOrphan(d, model.SubscriptionKey{Group: p.Group, Subscription: sub}) != nil
 		})
 		if len(subs) > 0 {

@@ -85,10 +85,10 @@ func reviseEpisode(d *state.Draft, p *state.Peer, subs []string) {
 // addOrphans creates an orphan for each given subscription that has none in the peer's episode yet. It reports whether
 // the caller must emit orphan.detected.
 func addOrphans(d *state.Draft, p *state.Peer, subs []string) (found bool) {
-	if p.HasFinishedJob() {
-		return false
-	}
 	for _, sub := range subs {
+		if isJobWork(&d.State, p, sub) {
+			continue
+		}
 		if o := p.Episode.Find(sub); o != nil && (!o.Dropped || o.State != model.OrphanResolved) {
 			o.Dropped = false
 			continue

@@ -2,12 +2,11 @@ package peers
 
 import (
 	"cmp"
-	"fmt"
+	"reflect"
 	"slices"
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/model/spelling"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -29,7 +28,10 @@ func (r Rules) beginUnheardRun(d *state.Draft, old *state.Peer, n *model.Shutdow
 	if n.Incarnation != "" {
 		supersede(&p, n.Incarnation, n.InitiatedAt)
 		p.StartedAt = d.Now.UTC()
+	} else {
+		p.RejoinedAt = d.Now.UTC()
 	}
+	p.NextRunWithin = n.NextRunWithin
 	p.Reported = old.Serves
 	if len(n.Subscriptions) > 0 {
 		p.Reported = n.Subscriptions
@@ -40,7 +42,7 @@ func (r Rules) beginUnheardRun(d *state.Draft, old *state.Peer, n *model.Shutdow
 	return &p
 }
 
-// recordJobEnd stores in p's new drain how a notification has ended a run of a job, and queues that job.
+// recordJobEnd stores in p's new drain how a notification has ended a run of a job.
 func recordJobEnd(d *state.Draft, old, p *state.Peer, n *model.Shutdown, outcome model.Outcome) {
 	if outcome == model.OutcomeMerged {
 		p.Drain.Job = old.Drain.Job
@@ -52,40 +54,99 @@ func recordJobEnd(d *state.Draft, old, p *state.Peer, n *model.Shutdown, outcome
 	// A run may stop reporting its work before it ends.
 	dropped := forgetDrops(p, func(state.Drop) bool { return true })
 	p.Serves = slices.Concat(p.Serves, state.Without(dropped, p.Serves))
-	d.EnqueueJobs(p, p.Serves)
 }
 
-// DescribeJob says how a job is doing, as a phrase that follows its name.
-func DescribeJob(job *state.Job, now time.Time) string {
-	ago := func(t time.Time) string { return spelling.Age(now.Sub(t)) + " ago" }
-	success := "has never succeeded"
-	if !job.SucceededAt.IsZero() {
-		success = "last succeeded " + ago(job.SucceededAt)
-	}
-	lastRunner := job.Last.ID
-	if job.Last.Version != "" {
-		lastRunner += " (version " + job.Last.Version + ")"
-	}
-	var trouble string
-	switch job.Trouble {
-	case "":
-		return success + ", and its next run is due in " + spelling.Age(job.NextRunBy().Sub(now))
-	case state.JobMissed:
-		trouble = "has missed a run"
-	case state.JobOverran:
-		trouble = "has been running on " + job.Runner + " for " + spelling.Age(now.Sub(cmp.Or(job.StartedAt, now)))
-	case state.JobLost:
-		trouble = "has lost its run on " + lastRunner + ", which stopped without reporting its end"
-	case state.JobFailed:
-		trouble = "failed on " + lastRunner + " " + ago(job.Last.EndedAt)
-		if job.Last.ExitCode != 0 {
-			trouble += fmt.Sprint(" with exit code ", job.Last.ExitCode)
+
+
+// isJobWork reports whether a peer has a subscription as a run of a job, and so not as its owner.
+func isJobWork(s *state.State, p *state.Peer, sub string) bool {
+	return p.IsJobRun() || p.IsWatched() && s.Jobs.Of(p.Group, sub) != nil
+}
+
+// tellJobs queues what the change of a peer's record from old to p means to the jobs that it has reported. old may be
+// nil.
+func tellJobs(d *state.Draft, old, p *state.Peer) {
+	tell := func(run *state.Peer, result *state.JobRun) {
+		subs := slices.Concat(run.Serves, run.Dropped())
+		if !run.IsJobRun() {
+			subs = d.JobsAmong(run.Group, subs...)
 		}
+		d.EnqueueJobNews(state.JobNews{Group: run.Group, Subscriptions: subs, Run: run, Result: result})
 	}
-	return trouble + ", and " + success
+	if !p.IsJobRun() && (!p.IsWatched() || d.Jobs.CountIn(p.Group) == 0) {
+		return
+	}
+	if isReplaced(old, p) && old.IsWatched() && old.JobResult() == nil {
+		tell(old, old.LostRun(cmp.Or(d.PreviousHeartbeat, d.Now), d.Now))
+	}
+	if result := p.JobResult(); result == nil || old == nil || !reflect.DeepEqual(old.JobResult(), result) {
+		tell(p, result)
+	}
 }
 
-func badRun(p *state.Peer, endedAt time.Time) state.JobRun {
-	code, _ := exitCodeOf(p)
-	return state.JobRun{ID: p.ID, EndedAt: endedAt, ExitCode: code, Version: p.Version()}
+// keptJobRuns is how many ended runs a job remembers.
+const keptJobRuns = 20
+
+// repeatedWithin is for how long a client may repeat the report of a run.
+const repeatedWithin = 2 * time.Minute
+
+// hearOfRun records what a run has said, or how it has ended. A repeat changes nothing.
+func hearOfRun(job *state.Job, news *state.JobNews) {
+	p := news.Run
+	if end := p.JobEnd(); end != nil {
+		job.InHeartbeats, job.Within = p.NextRunWithin > 0 && news.Result.Duration() > 0, end.Within
+	} else if p.IsJobRun() && news.Result == nil {
+		job.InHeartbeats, job.Within = true, p.NextRunWithin
+	}
+	job.Runs = slices.Clone(job.Runs)
+	i := slices.IndexFunc(job.Runs, func(known state.JobRun) bool { return isRunOf(&known, p, news.Result) })
+	if i >= 0 && job.Runs[i].Result != state.JobRunLost && (news.Result == nil || job.Runs[i].Result == news.Result.Result) {
+		return
+	}
+	if news.Result == nil {
+		if i >= 0 { // it was only cut off
+			job.Runs = slices.Delete(job.Runs, i, i+1)
+		}
+		return
+	}
+	run := *news.Result
+	run.Dismissed = run.Result != state.JobRunSucceeded && run.EndedAt.Before(job.WatchedSince)
+	if i >= 0 {
+		run.BeganAt = job.Runs[i].BeganAt
+		run.Dismissed = job.Runs[i].Dismissed && run.Result != state.JobRunSucceeded
+		job.Runs = slices.Delete(job.Runs, i, i+1)
+	}
+	addRun(job, &run)
+}
+
+// isRunOf reports whether an ended run is that of a peer, whose result may be nil. Without an incarnation, or with one
+// that each run repeats, only the beginning tells runs apart.
+func isRunOf(known *state.JobRun, p *state.Peer, result *state.JobRun) bool {
+	if known.ID != p.InstanceID() || known.Incarnation != p.Incarnation {
+		return false
+	}
+	if known.BeganAt.Equal(p.ProcessStart()) {
+		return true
+	}
+	// The run's record had gone when its report came, or came again.
+	return p.Incarnation != "" && p.LastSeen.IsZero() && result != nil &&
+		(known.Result == state.JobRunLost || known.Duration() > 0 && result.EndedAt.Sub(known.EndedAt) < repeatedWithin)
+}
+
+func addRun(job *state.Job, run *state.JobRun) {
+	if run.Result == state.JobRunSucceeded {
+		job.SucceededAt = model.Later(job.SucceededAt, run.EndedAt)
+		job.SuccessBeganAt = model.Later(job.SuccessBeganAt, run.BeganAt)
+	}
+	job.Runs = append(job.Runs, *run)
+	slices.SortStableFunc(job.Runs, func(a, b state.JobRun) int { return a.EndedAt.Compare(b.EndedAt) })
+	if len(job.Runs) <= keptJobRuns {
+		return
+	}
+	// The first open failure says since when the job is in trouble, and the last one that it still is.
+	open := job.OpenFailures()
+	i := slices.IndexFunc(job.Runs, func(old state.JobRun) bool {
+		return len(open) == 0 || old != open[0] && old != open[len(open)-1]
+	})
+	job.Runs = slices.Delete(job.Runs, i, i+1)
 }

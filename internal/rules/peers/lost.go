@@ -99,7 +99,7 @@ func (r Rules) LostSubscriptions(s *state.State, p *state.Peer, hb *model.Heartb
 		c := s.Claims.Get(state.Name(p.Group, sub))
 		x := placedElsewhere(s, p, sub)
 		// A draining peer loses a subscription only to a holder with a fencing token.
-		if onlyDrains && c == nil && x == nil {
+		if onlyDrains && c == nil && x == nil || isJobWork(s, p, sub) {
 			continue
 		}
 		holder := ""

@@ -19,9 +19,11 @@ import (
 //	is heard again after its timeout                                  come back
 
 // putPeer writes a peer's record, and records the runs that the change starts or ends. If the process has ended, it
-// also updates the crash streaks and the rollout.
+// also updates the crash streaks, the rollout and its jobs.
 func putPeer(d *state.Draft, p *state.Peer) {
-	trackProcessEnd(d, d.Peers.Get(p.Name()), p)
+	old := d.Peers.Get(p.Name())
+	trackProcessEnd(d, old, p)
+	tellJobs(d, old, p)
 	d.PutPeer(p)
 }
 
@@ -90,7 +92,7 @@ func (r Rules) endOfStale(d *state.Draft, p *state.Peer) *state.ProcessEnd {
 func processEnd(p *state.Peer, how state.ExitKind, lastHeard, livedUntil time.Time) state.ProcessEnd {
 	return state.ProcessEnd{
 		Crash: state.Crash{
-			Process: model.Process{ID: p.ID, Incarnation: p.Incarnation}, Version: p.Version(),
+			Process: model.Process{ID: p.InstanceID(), Incarnation: p.Incarnation}, Version: p.Version(),
 			OfReplacement: p.IsReplacement(), SharedID: p.IDConflict != nil && p.IDConflict.Confirmed,
 			BeganAt: p.ProcessStart().UTC(), EndedAt: model.Later(p.ProcessStart(), lastHeard).UTC(),
 		},

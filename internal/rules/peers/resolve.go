@@ -40,7 +40,6 @@ func resolve(
 		subs = append(subs, o.Subscription)
 		if how == model.ResolvedDismissed || how == model.ResolvedRemoved {
 			d.EnqueueAssigned(p.Group, o.Subscription)
-			d.EnqueueDismissedJob(p.Group, o.Subscription)
 		}
 	}
 	if len(subs) == 0 {

@@ -148,9 +148,11 @@ func Remove(d *state.Draft, name, reason string) bool {
 		return false
 	}
 	endAlarmsOf(d, old)
-	d.Emit(model.EventPeerRemoved, model.EventData{
-		Group: old.Group, InstanceID: old.ID, PreviousStatus: old.Status, Reason: reason,
-	})
+	if !old.IsJobRun() {
+		d.Emit(model.EventPeerRemoved, model.EventData{
+			Group: old.Group, InstanceID: old.ID, PreviousStatus: old.Status, Reason: reason,
+		})
+	}
 	forgetPeer(d, name)
 	return true
 }

@@ -7,9 +7,9 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// A transient peer is one run of a job. Cron starts each run under a new id, so their records and events would push
-// everything else out of the lists. While a run goes well, its changes of status emit no events. At the first trouble
-// it becomes an ordinary peer.
+// A transient peer is a short-lived process without a period. Cron starts each under a new id, so their records and
+// events would push everything else out of the lists. While it goes well, its changes of status emit no events. At the
+// first trouble it becomes an ordinary peer.
 
 // transientRetention is how long the record of a finished transient peer is kept. Without the record, a heartbeat in
 // transit would create a peer that then turns stale.
@@ -23,7 +23,7 @@ func departsInOrder(p *state.Peer) bool {
 	return p.Status == model.StatusDraining || p.Drain.Final
 }
 
-// ForgetTransient deletes the records of the transient peers that have finished.
+// ForgetTransient deletes the records of the transient peers and the runs of jobs that have finished.
 func ForgetTransient(d *state.Draft) {
 	for p := range state.WhileRoom(d, d.Peers.TransientFinishedBy(d.Now.Add(-transientRetention))) {
 		forgetPeer(d, p.Name())

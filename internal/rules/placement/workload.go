@@ -47,7 +47,8 @@ func (r Rules) Declare(d *state.Draft, w *model.Workload) error {
 	case old == nil && d.Workloads.Len() >= maxWorkloads:
 		return fmt.Errorf("%w: there are %d workloads", model.ErrLimit, maxWorkloads)
 	}
-	more := ranges.Count(w.Subscriptions) - ranges.Count(d.Workloads.Of(w.Group).Subscriptions)
+	before := d.Workloads.Of(w.Group)
+	more := ranges.Count(w.Subscriptions) + len(w.Jobs) - ranges.Count(before.Subscriptions) - len(before.Jobs)
 	if err := r.roomToDeclare(d, w.Group, more); err != nil {
 		return err
 	}

@@ -117,8 +117,6 @@ func decideSubscription(d *state.Draft, k model.SubscriptionKey) model.Replaceme
 		return notNeeded("is claimed by " + claim.Holder)
 	case !former.IsWatched(), peers.IsOffered(&d.State, k.Group, k.Subscription), claimObstacle(&d.State, k) != nil:
 		return notNeeded("is placed by coordsvc, or paused")
-	case d.Jobs.Of(k.Group, k.Subscription) != nil:
-		return notNeeded("belongs to a job, whose scheduler starts its runs")
 	case former.IsReplacement() && !lost && leftWith(former, model.IntentGraceful):
 		return notNeeded("had a replacement whose program has finished")
 	case !lost && !former.IsReplacement() && settings.DismissAfter > 0:

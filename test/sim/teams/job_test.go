@@ -18,6 +18,7 @@ const (
 	byHand   fate = "is run by hand"
 	fails    fate = "fails"
 	isKilled fate = "is killed"
+	isStopped fate = "is interrupted"
 	hangsUp  fate = "hangs"
 	isMissed fate = "is not started"
 )
@@ -41,7 +42,7 @@ type job struct {
 }
 
 func jobActions() (all []action) {
-	for _, f := range []fate{succeeds, byHand, fails, isKilled, hangsUp, isMissed} {
+	for _, f := range []fate{succeeds, byHand, fails, isKilled, isStopped, hangsUp, isMissed} {
 		all = append(all, action{name: "a job that " + string(f), clean: f.isGood(), play: func(d *day) {
 			d.job.setFate(f)
 			time.Sleep(2 * d.Period)
@@ -103,6 +104,7 @@ func (d *day) runJob(ctx context.Context, n int, length time.Duration) {
 	if d.NewIDs {
 		hb.InstanceID = hb.Incarnation
 	}
+	d.startOtherRuns(ctx, hb, f, length)
 	if f == byHand && n > 0 { // without the flag
 		hb.NextRunWithin = 0
 	}
@@ -120,14 +122,41 @@ func (d *day) runJob(ctx context.Context, n int, length time.Duration) {
 	} else {
 		j.endOutage()
 	}
+	if f == isStopped {
+		d.announceStop(ctx, &hb)
+	}
 	if f == isKilled {
 		exit()
 		return
 	}
 	d.running.Go(func() {
 		defer exit()
-		d.reportRun(ctx, &hb, f.isGood())
+		d.reportRun(ctx, &hb, f)
 	})
+}
+
+// startOtherRuns starts the good runs that begin just before a run, and end after it. Neither may hide its failure.
+func (d *day) startOtherRuns(ctx context.Context, hb model.Heartbeat, f fate, length time.Duration) {
+	start := func(other model.Heartbeat) {
+		alive, exit := context.WithCancel(ctx)
+		d.running.Go(func() { d.beatForJob(alive, other) })
+		d.running.Go(func() {
+			defer exit()
+			elector.Sleep(ctx, length+5*time.Second)
+			d.reportRun(ctx, &other, succeeds)
+		})
+	}
+	if d.Overlaps && (f.isGood() || d.job.down == nil) { // during an outage, it would be a retry
+		overlapping := hb
+		overlapping.Incarnation += "-overlapping"
+		start(overlapping)
+	}
+	if d.SecondMachine { // it has a name of its own, but perhaps the same id
+		hb.Incarnation += "-elsewhere"
+		hb.Subscriptions, hb.NextRunWithin = []string{"backup"}, 24*time.Hour
+		start(hb)
+	}
+	time.Sleep(time.Second)
 }
 
 const sideJobPeriod = 2 * time.Minute
@@ -135,10 +164,14 @@ const sideJobPeriod = 2 * time.Minute
 // runSideJob reports a short run in each period. It fails while a bad version is deployed, and must not hide that.
 func (d *day) runSideJob(ctx context.Context) {
 	for n := 0; ctx.Err() == nil; n++ {
+		f := succeeds
+		if d.job.currentFate() == fails {
+			f = fails
+		}
 		d.reportRun(ctx, &model.Heartbeat{
 			InstanceID: "cron", Incarnation: fmt.Sprint("run-", n), Subscriptions: []string{"backup"},
 			NextRunWithin: 24 * time.Hour,
-		}, d.job.currentFate() != fails)
+		}, f)
 		elector.Sleep(ctx, sideJobPeriod)
 	}
 }
@@ -152,8 +185,20 @@ func (d *day) beatForJob(ctx context.Context, hb model.Heartbeat) {
 	}
 }
 
+// announceStop tells that a run has got a signal, and lets it clean up.
+func (d *day) announceStop(ctx context.Context, hb *model.Heartbeat) {
+	_ = d.service.request(ctx, false, func(ctx context.Context, r *replica) error { // the result follows anyway
+		_, err := r.HandleShutdown(ctx, model.Shutdown{
+			Group: group, InstanceID: hb.InstanceID, Incarnation: hb.Incarnation, Intent: model.IntentGraceful,
+			HasDrainTimeout: true, DrainTimeout: time.Hour,
+		})
+		return err
+	})
+	time.Sleep(2 * time.Second)
+}
+
 // reportRun retries the last notification for two minutes, as the agent does.
-func (d *day) reportRun(ctx context.Context, hb *model.Heartbeat, succeeded bool) {
+func (d *day) reportRun(ctx context.Context, hb *model.Heartbeat, f fate) {
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Minute)
 	defer cancel()
 	n := model.Shutdown{
@@ -161,9 +206,11 @@ func (d *day) reportRun(ctx context.Context, hb *model.Heartbeat, succeeded bool
 		Finished: true, HasDrainTimeout: true, Subscriptions: hb.Subscriptions, HasSubscriptions: true,
 		NextRunWithin: hb.NextRunWithin,
 	}
-	if succeeded {
+	if f.isGood() {
 		n.Intent = model.IntentGraceful
 		n.Metadata = []byte(`{"exit_code": 0}`)
+	} else if f == isStopped {
+		n.Metadata = []byte(`{"exit_code": 0, "interrupted": true}`)
 	}
 	_ = d.service.insist(ctx, false, func(ctx context.Context, r *replica) error { // coordsvc may stay unwell
 		_, err := r.HandleShutdown(ctx, n)

@@ -56,6 +56,8 @@ type team struct {
 	Period time.Duration
 	// SideJob is true if a job runs beside the lasting workers.
 	SideJob bool
+	// Overlaps is true if two runs of the job go at once, and SecondMachine if another runs a job of its own.
+	Overlaps, SecondMachine bool
 
 	Automation automationHabits
 	// NarrowPager adds a pager beside the chat, which takes only one kind of alarm.
@@ -134,6 +136,8 @@ func drawNeeds(d dice, t *team) {
 // drawSideJob leaves out the teams that count their group's workers or work, because an idle job counts too.
 func drawSideJob(d dice, t *team) {
 	t.SideJob = t.Period == 0 && t.DismissAfter == 0 && !t.NeedsAll && !t.Automation.On && d.chance(50)
+	t.Overlaps = t.Period > 0 && d.chance(50)
+	t.SecondMachine = t.Period > 0 && !t.NeedsAll && d.chance(50)
 }
 
 func (t *team) hasLongTimeout() bool { return t.Timeout > model.LongTimeout }
