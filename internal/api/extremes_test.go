@@ -160,6 +160,9 @@ func (x *extremist) send(op *operation, body any, chosen ...choice) (accepted bo
 			"subscription": "x", "cause": "removal", "lost_at": "2099-01-01T00:00:00Z", "pause_reason": "r",
 		}}
 	}
+	if op.template == "/v1/workloads/{group}" {
+		about["subscriptions"] = []string{"y"} // x is tried as a job
+	}
 	for key, value := range about {
 		if op.fields[key] != nil {
 			body = with(body, []string{key}, value)

@@ -360,6 +360,19 @@ func tourReads(h *harness, orphanID, claimID string) {
 	assert.EqualValues(t, "dismissed", *o.Resolution)
 	assert.Equal(t, "retired", *o.DismissReason)
 	h.want(200, "POST", "/v1/orphans/"+orphanID+"/dismiss", nil)
+
+	h.want(200, "PUT", "/v1/workloads/nightly", `{"subscriptions":[],"jobs":{"backup":90000}}`)
+	h.want(200, "PUT", "/v1/workloads/nightly", `{"subscriptions":[]}`) // it keeps the jobs
+	h.want(422, "PUT", "/v1/workloads/nightly", `{"subscriptions":["backup"],"jobs":{"backup":90000}}`)
+	h.want(202, "POST", "/v1/shutdowns", `{"group":"nightly","instance_id":"cron","subscriptions":["backup"],
+		"intent":"health_failure","finished":true,"next_run_within_seconds":60,"metadata":{"exit_code":3}}`)
+	h.want(404, "POST", "/v1/workloads/nightly/subscriptions/other/dismiss", nil)
+	h.want(200, "POST", "/v1/workloads/nightly/subscriptions/backup/dismiss", `{"reason":"known"}`)
+	var job apigen.Placement
+	h.want(200, "GET", "/v1/groups/nightly/subscriptions/backup", nil).decode(t, &job)
+	assert.Nil(t, job.Job.Trouble)
+	assert.InDelta(t, 90000, job.Job.NextRunWithinSeconds, 0)
+	assert.Equal(t, new(3), (*job.Job.Runs)[0].ExitCode)
 }
 
 func tourEnds(h *harness) {

@@ -3,6 +3,7 @@ package cli
 import (
 	"cmp"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -26,7 +27,7 @@ type declaration struct {
 type workloadDocument struct {
 	Group         string             `yaml:"group"`
 	Subscriptions []subscriptionItem `yaml:"subscriptions"`
-	Jobs map[string]fileDuration `yaml:"jobs"`
+	Jobs jobItems `yaml:"jobs"`
 	// Settings has all other keys.
 	Settings map[string]yaml.Node `yaml:",inline"`
 }
@@ -41,6 +42,18 @@ type subscriptionItem struct {
 func (n *subscriptionItem) UnmarshalYAML(node *yaml.Node) error {
 	n.quoted = node.Style != 0
 	return node.Decode(&n.text)
+}
+
+// jobItems has the period of each job of a workload file.
+type jobItems map[string]fileDuration
+
+// UnmarshalYAML implements yaml.Unmarshaler.
+func (j *jobItems) UnmarshalYAML(node *yaml.Node) error {
+	if node.Kind != yaml.MappingNode ||
+		slices.ContainsFunc(node.Content, func(n *yaml.Node) bool { return n.ShortTag() == "!!null" }) {
+		return errors.New("each job needs its period, as in jobs: {backup: 25h}")
+	}
+	return node.Decode((*map[string]fileDuration)(j))
 }
 
 func (r *setupReader) readWorkload(o origin) (declaration, error) {

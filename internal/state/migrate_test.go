@@ -95,3 +95,24 @@ func TestAlarmKey_ReadsBothStoredFormsAndWritesOne(t *testing.T) {
 	require.NoError(t, err)
 	assert.JSONEq(t, plain, string(written))
 }
+
+func TestJob_AfterLoad_KeepsTheLastRunOfFormat8(t *testing.T) {
+	t.Parallel()
+	const last = `"last": {"id": "a", "ended_at": "2027-01-02T00:00:00Z"}`
+	for stored, want := range map[string]struct {
+		result JobResult
+		open   int
+	}{
+		`"succeeded_at": "2027-01-02T00:00:00Z"`:                      {JobRunSucceeded, 0},
+		`"succeeded_at": "2027-01-01T00:00:00Z", "trouble": "failed"`: {JobRunFailed, 1},
+		`"trouble": "lost"`:                      {JobRunLost, 1},
+		`"dismissed_at": "2027-01-03T00:00:00Z"`: {JobRunFailed, 0},
+	} {
+		var job Job
+		require.NoError(t, json.Unmarshal([]byte("{"+last+", "+stored+"}"), &job))
+		job.afterLoad()
+		assert.Equal(t, "a", job.Last().ID, stored)
+		assert.Equal(t, want.result, job.Last().Result, stored)
+		assert.Len(t, job.OpenFailures(), want.open, stored)
+	}
+}

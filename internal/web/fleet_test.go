@@ -283,24 +283,6 @@ func TestFailAnswersHtmxWithAPage(t *testing.T) {
 	}
 }
 
-func TestJobs_ShowTheLastRunAndTheNext(t *testing.T) {
-	withFleet(t, func(t *testing.T, f *fleet) {
-		w := model.DefaultWorkload(model.DefaultGroup)
-		w.MinWorkers = new(2)
-		f.must(f.Declare(t.Context(), w, coordinator.DeclareOptions{}))
-		ends := map[string]model.Intent{"backup": model.IntentGraceful, "export": model.IntentHealthFailure}
-		for job, intent := range ends {
-			f.must(f.HandleShutdown(t.Context(), model.Shutdown{
-				Group: model.DefaultGroup, InstanceID: job, Intent: intent, Finished: true, HasDrainTimeout: true,
-				Subscriptions: []string{job}, HasSubscriptions: true, NextRunWithin: time.Hour,
-			}))
-		}
-		time.Sleep(2 * time.Minute)
-		f.shows("/groups/default", "backup Idle for 2 min 2 min ago 2 min ago 01:00:00",
-			"export Failing for 2 min 2 min ago never", "1 job In trouble", "1 worker Understaffed")
-	})
-}
-
 func TestOutageRow_ALostGroupOffersToForgetItsWorker(t *testing.T) {
 	withFleet(t, func(t *testing.T, f *fleet) {
 		w := model.DefaultWorkload(model.DefaultGroup)

@@ -54,31 +54,52 @@ func TestAFailedJobIsReportedAsFailed(t *testing.T) {
 	}
 }
 
-func TestAJobsRunCountsAsGoodOnlyWithExitCodeZero(t *testing.T) {
+func TestAJobsRunHasItsResult(t *testing.T) {
 	t.Parallel()
 	s := serve(t, t.TempDir())
-	for name, c := range map[string]struct {
+	for result, c := range map[string]struct {
 		script, state, cause string
 	}{
-		"good":    {"exit 0", "idle", "last succeeded"},
-		"bad":     {"exit 3", "failing", "with exit code 3"},
-		"stopped": {"echo up; sleep 60", "failing", "with exit code 143"},
+		"succeeded":   {"exit 0", "idle", "last succeeded"},
+		"failed":      {"echo first >&2; echo no space >&2; exit 3", "failing", "exit code 3.*last line was: no space$"},
+		"interrupted": {"trap 'exit 0' TERM; echo up; sleep 60 & wait", "failing", "was interrupted on host "},
 	} {
 		for job, flags := range map[string][]string{
-			name: {"--subscriptions", name}, name + "-once": {"--elect", name + "-once", "--once"},
+			result: {"--subscriptions", result}, result + "-once": {"--elect", result + "-once", "--once"},
 		} {
-			w := wrap(t, s.url, job, c.script, append(flags, "--next-run-within", "1h")...)
-			if name == "stopped" {
+			w := wrap(t, s.url, "host", c.script, append(flags, "--next-run-within", "1h", "--report-stderr")...)
+			if result == "interrupted" {
 				w.awaitLine("up")
 				w.signal(syscall.SIGTERM)
 			}
 			w.awaitExit()
 			subscription := s.get("/v1/groups/default/subscriptions/" + job)
 			assert.Equal(t, c.state, subscription["state"], job)
-			assert.Contains(t, subscription["cause"], c.cause, job)
+			assert.Regexp(t, c.cause, subscription["cause"], job)
+			assert.Regexp(t, "host +"+result, s.prints("workload", "history", "default", job), job)
 		}
 	}
-	assert.Len(t, s.events("orphan.detected"), 4, "a good run leaves no orphan")
+	assert.Empty(t, s.events("orphan.*"))
+	assert.Empty(t, s.events("peer.*"))
+
+	assert.Contains(t, s.prints("orphans", "dismiss", "failed"), "its period starts again")
+	assert.Equal(t, "idle", s.get("/v1/groups/default/subscriptions/failed")["state"])
+}
+
+func TestJobsThatOverlapUnderOneIDKeepTheirOwnResults(t *testing.T) {
+	t.Parallel()
+	s := serve(t, t.TempDir())
+	state := func(job string) any { return s.get("/v1/groups/default/subscriptions/" + job)["state"] }
+	long := wrap(t, s.url, "host", "echo up; exec sleep 60",
+		"--subscriptions", "long", "--next-run-within", "1h")
+	long.awaitLine("up")
+	wrap(t, s.url, "host", "true", "--subscriptions", "short", "--next-run-within", "1h").awaitExit()
+	eventually(t, "both are known", func() bool { return s.get("/v1/groups/default/subscriptions")["total"] == 2.0 })
+	assert.Equal(t, []any{"served", "idle"}, []any{state("long"), state("short")})
+	long.signal(syscall.SIGKILL)
+	eventually(t, "the loss is noticed", func() bool { return state("long") == "failing" })
+	assert.Equal(t, "idle", state("short"))
+	assert.Zero(t, s.get("/v1/peers")["total"])
 }
 
 func TestAJobsAgentDeliversItsResultAfterAnOutage(t *testing.T) {
