@@ -43,7 +43,7 @@ func fetchJobsInTrouble(ctx context.Context, client *clientFlags, groups []strin
 			return nil, err
 		}
 		for i := range all {
-			if g := &all[i].value; string(wire.Value(g.Health).State) != health.Fine.String() {
+			if g := &all[i].value; wire.Value(g.Health).State != health.Fine.String() {
 				groups = append(groups, g.Group)
 			}
 		}
@@ -64,7 +64,8 @@ func fetchJobsInTrouble(ctx context.Context, client *clientFlags, groups []strin
 
 func jobRunTable(newestFirst []rest.JobRun) table {
 	rows := table{{
-		instant.heading("BEGAN"), "TOOK", "WORKER", "VERSION", outcome.heading("RESULT"), "EXIT", detail.heading("STDERR"),
+		instant.heading("BEGAN"), "TOOK", "WORKER", "VERSION", outcome.heading("RESULT"), "EXIT",
+		detail.heading("STDERR"),
 	}}
 	for _, run := range slices.Backward(newestFirst) {
 		var code any = ""
@@ -72,8 +73,8 @@ func jobRunTable(newestFirst []rest.JobRun) table {
 			code = *run.ExitCode
 		}
 		rows = append(rows, []any{
-			timestamp(&run.BeganAt), wire.Duration(run.DurationSeconds).Round(time.Millisecond).String(), run.InstanceID,
-			textOr(run.Version, ""), run.Result, code, textOr(run.Stderr, ""),
+			timestamp(&run.BeganAt), wire.Duration(run.DurationSeconds).Round(time.Millisecond).String(),
+			run.InstanceID, textOr(run.Version, ""), run.Result, code, textOr(run.Stderr, ""),
 		})
 	}
 	return rows

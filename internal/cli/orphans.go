@@ -98,7 +98,8 @@ type dismissal struct{ group, path, job string }
 
 // send returns the dismissed orphans.
 func (d dismissal) send(ctx context.Context, client *clientFlags, reason string) ([]orphan, error) {
-	r := request{method: http.MethodPost, path: d.path + "/dismiss", body: rest.DismissRequest{Reason: nonBlank(reason)}}
+	body := rest.DismissRequest{Reason: nonBlank(reason)}
+	r := request{method: http.MethodPost, path: d.path + "/dismiss", body: body}
 	if strings.HasPrefix(d.path, orphansPath) {
 		one, err := callFor[orphan](ctx, client, r)
 		return []orphan{one}, err

@@ -27,7 +27,7 @@ type declaration struct {
 type workloadDocument struct {
 	Group         string             `yaml:"group"`
 	Subscriptions []subscriptionItem `yaml:"subscriptions"`
-	Jobs jobItems `yaml:"jobs"`
+	Jobs          jobItems           `yaml:"jobs"`
 	// Settings has all other keys.
 	Settings map[string]yaml.Node `yaml:",inline"`
 }

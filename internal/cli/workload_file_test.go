@@ -64,9 +64,9 @@ func TestReadWorkloads_NamesTheMistake(t *testing.T) {
 		"group: g\nsubscriptions: [p-{0..3}]\n": "put a range or a variable in quotes",
 		"group: g\nsubscriptions: stock\n":      "into a list: [a, b]",
 		group + "alert_after: 30\n":             `-: line 3: "30" is not a duration`,
-		"group: g\njobs: {backup: 25}\n": `"25" is not a duration`,
-		"group: g\njobs: [backup]\n": "jobs: {backup: 25h}",
-		"group: g\njobs: {backup}\n": "jobs: {backup: 25h}",
+		"group: g\njobs: {backup: 25}\n":        `"25" is not a duration`,
+		"group: g\njobs: [backup]\n":            "jobs: {backup: 25h}",
+		"group: g\njobs: {backup}\n":            "jobs: {backup: 25h}",
 		group + "alertafter: 30s\n":             "line 3: there is no setting alertafter (did you mean alert_after?)",
 		group + "z: 1\na: 2\n":                  "line 3: there is no setting z\nline 4: there is no setting a",
 		group + "alert_after: [1s]\n":           "is not a duration such as 30s",
@@ -99,7 +99,7 @@ func TestWorkloadFile_IsReadBackAsItWas(t *testing.T) {
 		got, err := readWorkloads(text)
 		require.NoError(t, err, text)
 		assert.Equal(t, []declaration{{group: "no", request: rest.WorkloadRequest{
-			LogsURL:       w.LogsURL, Jobs: w.Jobs,
+			LogsURL: w.LogsURL, Jobs: w.Jobs,
 			Subscriptions: w.Subscriptions, AlertAfterSeconds: new(1.5), StartWithinSeconds: new(86400.0),
 			ReturnWithinSeconds: new(90.0), ReportWithinSeconds: new(0.0), Place: new(false), WhenCutOff: &w.WhenCutOff,
 			KeepRemovedSeconds: new(60.0), DismissAfterSeconds: new(0.0), SharedSubscriptions: new(true),

@@ -41,7 +41,8 @@ var errPremature = fmt.Errorf("%w: it is older than the connection, so it waits 
 func (c *Coordinator) mustAwaitHeartbeat(n *model.Shutdown) bool {
 	timeout := c.rules.Timeout(c.View(), n.Group)
 	name := c.recordName(n.Key(), n.Incarnation)
-	return n.NextRunWithin == 0 && !c.monitor.Peer(name).Placed() && c.monitor.Presence.MayHaveMissedHeartbeat(name, timeout, n.InitiatedAt)
+	return n.NextRunWithin == 0 && !c.monitor.Peer(name).Placed() &&
+		c.monitor.Presence.MayHaveMissedHeartbeat(name, timeout, n.InitiatedAt)
 }
 
 // ReceiveAssignment only logs an assignment from the bus. Workers may send assignments to each other, and the service

@@ -37,7 +37,9 @@ func (c *Coordinator) DismissOrphan(ctx context.Context, id, reason string) (que
 
 // DismissOutage ends a job's trouble, or else dismisses all orphans of a subscription, which it returns. Repeating the
 // call changes nothing.
-func (c *Coordinator) DismissOutage(ctx context.Context, k model.SubscriptionKey, reason string) ([]query.Orphan, error) {
+func (c *Coordinator) DismissOutage(
+	ctx context.Context, k model.SubscriptionKey, reason string,
+) ([]query.Orphan, error) {
 	if err := checkReason(reason); err != nil {
 		return nil, err
 	}

@@ -36,7 +36,8 @@ func (p *screen) jobs(b *query.Board) node {
 }
 
 func runResult(run *state.JobRun) node {
-	return when(run.Result != "", coloured(pick(run.Result == state.JobRunSucceeded, "", toneAttention), string(run.Result)))
+	tone := pick(run.Result == state.JobRunSucceeded, "", toneAttention)
+	return when(run.Result != "", coloured(tone, string(run.Result)))
 }
 
 func (m renderTime) runDue(job *query.Job) node {
@@ -59,7 +60,8 @@ func (p *screen) jobPage(job *query.Job, events node) []node {
 			fact("Must end by", when(job.IsRunning(), p.clock(job.EndBy()))),
 			fact("Last success", cmp.Or(p.clock(job.SucceededAt), dim("never"))),
 			fact("Run due by", p.runDue(job)),
-			fact("Period", all(durationText(job.Within), subline(pick(job.Declared, "from the workload", "from its runs")))),
+			fact("Period", all(durationText(job.Within),
+				subline(pick(job.Declared, "from the workload", "from its runs")))),
 		))
 	return columns([]node{detail, p.jobRuns(job)}, events)
 }

@@ -23,7 +23,7 @@ func shellCommand(name string, args ...string) string {
 func (t *Problem) describeConflict(s *state.State, group string) {
 	for _, c := range s.Conflicts.Announced(group).First(1) {
 		rivals := s.Peers.Serving(group, c.Subscription)
-		t.adviseOnRivals(s, c, rivals.First(maxSampled))
+		t.adviseOnRivals(rivals.First(maxSampled))
 		switch first := rivals.First(2); {
 		case rivals.Len == 2:
 			t.Cause = shortName(first[0].ID) + " and " + shortName(first[1].ID) +
@@ -36,7 +36,7 @@ func (t *Problem) describeConflict(s *state.State, group string) {
 }
 
 // adviseOnRivals replaces the advice to share the work where that would only hide that it runs twice.
-func (t *Problem) adviseOnRivals(s *state.State, c *state.Conflict, rivals []*state.Peer) {
+func (t *Problem) adviseOnRivals(rivals []*state.Peer) {
 	if len(rivals) < 2 {
 		return
 	}

@@ -162,9 +162,10 @@ func runsByHand(s *state.State, job *state.Job) bool {
 // retireOrphans resolves the orphans from before the subscription was known to be a job's.
 func retireOrphans(d *state.Draft, job *state.Job) {
 	k := model.SubscriptionKey{Group: job.Group, Subscription: job.Subscription}
+	isOfJob := func(o *state.Orphan) bool { return o.Subscription == job.Subscription }
 	for old := PeerWithOrphan(d, k); old != nil; old = PeerWithOrphan(d, k) {
 		p := *old
-		resolve(d, &p, model.ResolvedRetired, "", func(o *state.Orphan) bool { return o.Subscription == k.Subscription })
+		resolve(d, &p, model.ResolvedRetired, "", isOfJob)
 		d.PutPeer(&p)
 	}
 }

@@ -56,8 +56,6 @@ func recordJobEnd(d *state.Draft, old, p *state.Peer, n *model.Shutdown, outcome
 	p.Serves = slices.Concat(p.Serves, state.Without(dropped, p.Serves))
 }
 
-
-
 // isJobWork reports whether a peer has a subscription as a run of a job, and so not as its owner.
 func isJobWork(s *state.State, p *state.Peer, sub string) bool {
 	return p.IsJobRun() || p.IsWatched() && s.Jobs.Of(p.Group, sub) != nil
@@ -100,7 +98,8 @@ func hearOfRun(job *state.Job, news *state.JobNews) {
 	}
 	job.Runs = slices.Clone(job.Runs)
 	i := slices.IndexFunc(job.Runs, func(known state.JobRun) bool { return isRunOf(&known, p, news.Result) })
-	if i >= 0 && job.Runs[i].Result != state.JobRunLost && (news.Result == nil || job.Runs[i].Result == news.Result.Result) {
+	if i >= 0 && job.Runs[i].Result != state.JobRunLost &&
+		(news.Result == nil || job.Runs[i].Result == news.Result.Result) {
 		return
 	}
 	if news.Result == nil {

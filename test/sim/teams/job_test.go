@@ -14,13 +14,13 @@ import (
 type fate string
 
 const (
-	succeeds fate = "succeeds"
-	byHand   fate = "is run by hand"
-	fails    fate = "fails"
-	isKilled fate = "is killed"
+	succeeds  fate = "succeeds"
+	byHand    fate = "is run by hand"
+	fails     fate = "fails"
+	isKilled  fate = "is killed"
 	isStopped fate = "is interrupted"
-	hangsUp  fate = "hangs"
-	isMissed fate = "is not started"
+	hangsUp   fate = "hangs"
+	isMissed  fate = "is not started"
 )
 
 func (f fate) isGood() bool { return f == succeeds || f == byHand }
