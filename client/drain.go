@@ -124,7 +124,7 @@ func (w *Worker) announce(ctx context.Context, began time.Time, workEnded <-chan
 	// The work has usually ended already, so wait briefly to report both in one notification.
 	if w.departure().Within == 0 {
 		patience := 10 * time.Millisecond
-		if w.opts.NextRunWithin > 0 { // a notification without the run's result would open orphans
+		if w.opts.NextRunWithin > 0 { // a notification without the run's result would announce an interruption
 			patience = time.Second
 		}
 		select {

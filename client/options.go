@@ -76,7 +76,7 @@ type Options struct {
 	// JoinLater makes the worker send no heartbeat and no notification until Join is called. It can campaign meanwhile,
 	// so a candidate that never leads does not appear as a worker.
 	JoinLater bool
-	// Transient is for one run of a job. Unless it fails, the service emits no events for it, and soon forgets it.
+	// Transient is for a short-lived process. Unless it fails, the service emits no events for it, and forgets it.
 	Transient bool
 	// NextRunWithin makes the worker one run of a job, whose next run must begin within this time. Its subscriptions
 	// are idle until then, unless it leaves with HealthFailure. Its last message is retried for two minutes, or for a

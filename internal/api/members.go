@@ -1,11 +1,13 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"encoding/json/jsontext"
 	"strconv"
 
 	"github.com/coordsvc/coordsvc/internal/api/apigen"
+	"github.com/coordsvc/coordsvc/internal/auth"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/model/wire"
 )
@@ -29,6 +31,9 @@ func (h *handlers) DeleteMember(
 	ctx context.Context, r apigen.DeleteMemberRequestObject,
 ) (apigen.DeleteMemberResponseObject, error) {
 	k := model.SubscriptionKey{Group: r.Group, Subscription: r.Name}
+	if err := h.protectDeclaredJobs(ctx, r.Group, r.Name); err != nil {
+		return nil, err
+	}
 	return apigen.DeleteMember204Response{}, h.service.RemoveMember(ctx, k)
 }
 
@@ -44,11 +49,25 @@ func (h *handlers) EditMembers(
 		config := readConfig(&wrong, "/put/"+strconv.Itoa(i)+"/config", m.Config)
 		e.Put = append(e.Put, model.Member{Subscription: m.Subscription, Config: config})
 	}
-	if err := wrong.Err(); err != nil {
+	if err := cmp.Or(wrong.Err(), h.protectDeclaredJobs(ctx, r.Group, e.Remove...)); err != nil {
 		return nil, err
 	}
 	counts, err := h.service.EditMembers(ctx, r.Group, e)
 	return apigen.EditMembers200JSONResponse(counts), err
+}
+
+// protectDeclaredJobs keeps a token that may only edit members from changing the workload.
+func (h *handlers) protectDeclaredJobs(ctx context.Context, group string, removed ...string) error {
+	if who := auth.From(ctx).For(auth.Operator); who.Scope.Allows(auth.Operator) && who.Team().Has(group) {
+		return nil
+	}
+	w, _ := h.reader.Workload(group) // a group without one declares no job
+	for _, name := range removed {
+		if w.Jobs[name] > 0 {
+			return model.Invalid("/remove", "has the declared job "+name+", which only an operator's token may retire")
+		}
+	}
+	return nil
 }
 
 func (h *handlers) ListMembers(

@@ -160,4 +160,12 @@ func TestMay_TheScopeMembersEditsMembersAndNothingElse(t *testing.T) {
 	g.want(http.StatusOK, http.MethodPatch, "/v1/workloads/a/subscriptions",
 		fields{"put": []fields{{"subscription": "t"}}}, bearer(g.token(auth.Members, []string{"a"}, nil))...)
 	assert.Equal(t, 1, g.listAs(bearer(g.token(auth.Viewer, nil, nil)), "/v1/audit?group=a").Total)
+
+	operator := bearer(g.token(auth.Operator, []string{"a"}, nil))
+	g.want(http.StatusOK, http.MethodPut, "/v1/workloads/a", `{"subscriptions":[],"jobs":{"j":60}}`, operator...)
+	g.want(http.StatusUnprocessableEntity, http.MethodPut, "/v1/workloads/a", `{"subscriptions":["j"]}`, operator...)
+	retire := fields{"remove": []string{"j"}}
+	g.want(http.StatusUnprocessableEntity, http.MethodPatch, "/v1/workloads/a/subscriptions", retire,
+		bearer(g.token(auth.Members, []string{"a"}, nil))...)
+	g.want(http.StatusOK, http.MethodPatch, "/v1/workloads/a/subscriptions", retire, operator...)
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/model/wire"
 	"github.com/coordsvc/coordsvc/internal/rules/health"
+	stored "github.com/coordsvc/coordsvc/internal/state"
 )
 
 // These functions turn the API's values into the words of the dashboard and the chat.
@@ -21,6 +22,7 @@ func runningCount(h *rest.GroupHealth) int {
 func stateWord(p *rest.Placement) string {
 	status := health.Status{
 		State: health.State(textOr(p.State, string(p.Condition))), Cause: textOr(p.Cause, ""),
+		JobTrouble:  stored.JobTrouble(wire.Value(wire.Value(p.Job).Trouble)),
 		NeedsPerson: p.Condition == rest.ConditionUnserved,
 	}
 	return status.DisplayName()

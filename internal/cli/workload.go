@@ -61,7 +61,7 @@ func workloadShowCommand(s *streams) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			title := s.forReader(heading(&w.value))
+			title := s.forReader(heading(&w.value, all))
 			isChosen := func(p decoded[rest.Placement]) bool { return p.value.Undeclared != nil && p.value.Job == nil }
 			// The declared subscriptions come first.
 			if n := len(all); n > 0 && all[0].value.Undeclared == nil && all[0].value.Job == nil && !withUndeclared {
@@ -83,7 +83,13 @@ func workloadShowCommand(s *streams) *cobra.Command {
 	return cmd
 }
 
-func heading(w *rest.Workload) string {
+func heading(w *rest.Workload, all []decoded[rest.Placement]) string {
+	troubledJobs := 0
+	for i := range all {
+		if p := &all[i].value; wire.Value(p.Job).Trouble != nil && len(p.ServedBy) == 0 {
+			troubledJobs++
+		}
+	}
 	h := wire.Value(w.Health)
 	t := wire.Value(h.Tally)
 	counts := []string{fmt.Sprintf("%d of %d %s", runningCount(&h), h.Total, model.WordRunning)}
@@ -92,7 +98,8 @@ func heading(w *rest.Workload) string {
 		word  string
 	}{
 		{t.HandingOver, model.WordHandingOver},
-		{t.WithoutWorker + t.Unserved, model.WordWithoutWorker},
+		{t.WithoutWorker + t.Unserved - troubledJobs, model.WordWithoutWorker},
+		{troubledJobs, "in trouble"},
 		{t.CrashLooping, model.WordCrashLoop},
 		{t.Stalled, string(health.Stalled)},
 		{wire.Value(t.Idle), string(health.Idle)},

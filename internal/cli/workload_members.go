@@ -91,7 +91,7 @@ func workloadRemoveCommand(s *streams) *cobra.Command {
 				return rest.MemberEdit{Remove: &names}
 			})
 			if err == nil && total.Removed == 0 {
-				s.warnf("none of them is a member or an idle job of %q; a name of its workload is removed with "+
+				s.warnf("none of them is a member or a job of %q; a name of its workload is removed with "+
 					"`workload apply`", args[0])
 				client.warnOfUnknownGroups(cmd.Context(), args[0])
 			}

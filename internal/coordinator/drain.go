@@ -173,6 +173,7 @@ func (c *Coordinator) RequestDrain(
 	if err := checkReason(reason); err != nil {
 		return asked, false, err
 	}
+	k.InstanceID = c.View().Peers.RecordID(k, "", false)
 	done, err := commit(ctx, c, k.Group, func(d *state.Draft) (createResult[*state.Directive], error) {
 		ask, is, refused := c.rules.Peers().RequestDirective(d,
 			model.DirectiveKey{PeerKey: k, Type: model.DirectiveDrain},
@@ -188,6 +189,7 @@ func (c *Coordinator) RequestDrain(
 // WithdrawDrain cancels an operator's open request for a peer to drain.
 func (c *Coordinator) WithdrawDrain(ctx context.Context, k model.PeerKey) error {
 	return c.changeIn(ctx, k.Group, func(d *state.Draft) error {
+		k.InstanceID = d.Peers.RecordID(k, "", false)
 		return peers.WithdrawDirective(d, model.DirectiveKey{PeerKey: k, Type: model.DirectiveDrain})
 	})
 }

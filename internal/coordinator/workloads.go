@@ -73,6 +73,9 @@ func (c *Coordinator) Declare(ctx context.Context, w model.Workload, opts Declar
 			w.Jobs = old.Jobs
 		}
 		w.Origin, err = opts.originAfter(&old)
+		if err == nil && opts.KeepsJobs && len(w.Jobs) > 0 { // a new subscription may have a job's name
+			err = c.opts.Limits.CheckWorkload(&w)
+		}
 		return err
 	}
 	if opts.DryRun {

@@ -88,7 +88,7 @@ func subscriptionEvents() []EventSpec {
 				"`alert_after`, keeps stopping, is in a crash loop, or is a job in trouble. `instance_id` is the " +
 				"worker that had it when the alarm was raised. `subscriptions` is empty if the crashing workers " +
 				"have none in common.",
-			Action: "Start or repair a worker for them, or dismiss the orphans.",
+			Action: "Start or repair a worker for them, or dismiss them.",
 			Keys:   "group epoch instance_id subscriptions (detail) (crash_loop)",
 			Alarm: &AlarmSpec{
 				Ended: EventSubscriptionOrphanedEnded, Rank: 20,

@@ -175,7 +175,7 @@ func (rd *Reader) describePeer(v *state.State, r *state.Peer) Peer {
 // Peer returns one peer, or ErrNotFound.
 func (rd *Reader) Peer(k model.PeerKey) (Peer, error) {
 	v := rd.view()
-	if r := v.Peers.Get(state.Name(k.Group, k.InstanceID)); r != nil {
+	if r := v.Peers.LookUp(k.Group, v.Peers.RecordID(k, "", false)); r != nil {
 		return rd.describePeer(v, r), nil
 	}
 	return Peer{}, model.NotFound("worker", k.Group+"/"+k.InstanceID)

@@ -299,6 +299,17 @@ func TestUpdateJobs(t *testing.T) {
 			l.declare(nil)
 			l.passes(2 * time.Hour)
 		}, []string{"40s unserved [s]", "1m0s served [s]"}, "^fine: it has no subscriptions"},
+		"it is retired during a retry, which then fails": {func(l *timeline) {
+			for _, id := range []string{"a", "b", "c"} {
+				l.runs(id, bad)
+			}
+			l.beginsRun("d")
+			l.retiresJob()
+			l.passes(time.Minute)
+			l.exits("d", bad)
+			require.NoError(l.t, l.entry(func(d *state.Draft) error { d.EnqueueAll(); return nil }))
+			l.passes(2 * jobPeriod)
+		}, []string{"40s orphaned [s]", "3m0s orphaned_ended [s]"}, "^fine: it has no subscriptions"},
 		"a declared job is retired": {func(l *timeline) {
 			l.declaresJob(time.Minute)
 			l.retiresJob()

@@ -17,7 +17,7 @@ import (
 func (r *Rules) ChangesNothing(s *state.State, now time.Time, p *state.Peer, hb *model.Heartbeat) bool {
 	return peers.Unchanged(p, hb) && !r.Peers().TimeoutNeedsUpdate(s, p, hb) &&
 		(hb.CanServe == nil && p.Placement == nil || r.Placement().OfferUnchanged(s, now, p, hb)) &&
-		s.Refusals.Of(hb.Key(), model.MessageHeartbeat) == nil
+		s.Refusals.Of(senderOf(p), model.MessageHeartbeat) == nil
 }
 
 // Heartbeat applies a heartbeat. Pass alive = true if the peer's heartbeat timeout has not expired. It returns ErrLimit
@@ -30,8 +30,17 @@ func (r *Rules) Heartbeat(d *state.Draft, hb *model.Heartbeat, alive bool, seen 
 	r.Placement().DetectRestore(d, hb)
 	outcome, err := r.Peers().ApplyHeartbeat(d, hb, alive, seen)
 	placement.StoreOffer(d, hb, offer)
-	peers.EndRefusal(d, hb.Key(), model.MessageHeartbeat)
+	sender := hb.Key()
+	if hb.NextRunWithin > 0 && err == nil {
+		sender = senderOf(d.Peers.LookUp(hb.Group, hb.InstanceID))
+	}
+	peers.EndRefusal(d, sender, model.MessageHeartbeat)
 	return outcome, err
+}
+
+// senderOf returns the key under which a peer's messages arrive, and may be refused.
+func senderOf(p *state.Peer) model.PeerKey {
+	return model.PeerKey{Group: p.Group, InstanceID: p.InstanceID()}
 }
 
 // Reconcile updates the records that earlier changes marked as dirty, and those whose deadlines have passed. It stops

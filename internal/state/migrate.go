@@ -104,6 +104,9 @@ func (x *Placement) migrateRun() {
 func (j *Job) afterLoad() {
 	run := j.FormerLast
 	j.FormerLast = nil
+	if j.IdleSince().IsZero() {
+		j.WatchedSince = cmp.Or(j.DownSince, j.StartedAt)
+	}
 	if run == nil || !run.EndedAt.After(j.Last().EndedAt) {
 		return
 	}

@@ -218,7 +218,8 @@ func (d *Draft) enqueueJobsIn(group string) {
 func (d *Draft) enqueueAllJobs() {
 	for _, p := range d.Peers.All() {
 		if p.IsJobRun() {
-			d.EnqueueJobNews(JobNews{Group: p.Group, Subscriptions: p.Serves, Run: p, Result: p.JobResult()})
+			subs := d.JobsAmong(p.Group, p.Serves...) // the others have been retired
+			d.EnqueueJobNews(JobNews{Group: p.Group, Subscriptions: subs, Run: p, Result: p.JobResult()})
 		}
 	}
 	for group := range d.Groups().From("") {

@@ -150,7 +150,7 @@ func (t *Peers) RecordID(k model.PeerKey, incarnation string, isRun bool) string
 		}
 		return k.InstanceID
 	}
-	if isRun && !own.MayHaveRuns() { // a wrapper may report the end, and not know the incarnation
+	if own == nil || isRun && !own.MayHaveRuns() { // a hook or an operator does not know the incarnation
 		for _, p := range t.From(Name(k.Group, k.InstanceID+runMark), k.Group) {
 			if !strings.HasPrefix(p.ID, k.InstanceID+runMark) {
 				break

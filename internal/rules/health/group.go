@@ -138,7 +138,12 @@ func describeChanges(s *state.State, now time.Time, group string) (changes []str
 		return append(changes, countWithVerb(missing.Len, "subscription")+" "+model.WordHandingOver)
 	}
 	// If the store has lost a member, its orphan is missing from the subscription counts, so count the orphans too.
-	if n := cmp.Or(s.UndeclaredTally(group).Missing(), stoppedOrphans(s, group).Len); n > 0 {
+	n := cmp.Or(s.UndeclaredTally(group).Missing(), stoppedOrphans(s, group).Len)
+	if jobs := s.Jobs.WithTrouble(group, true).Len; jobs > 0 {
+		changes = append(changes, countWithVerb(jobs, "job")+" in trouble")
+		n -= jobs
+	}
+	if n > 0 {
 		changes = append(changes, countWithVerb(n, "subscription")+" "+model.WordWithoutWorker)
 	}
 	if n := s.Placements.InTransition(group); n > 0 {

@@ -20,6 +20,7 @@ func statusOfJob(s *state.State, now time.Time, k model.SubscriptionKey) (_ Stat
 		return Status{State: Served, Since: job.StartedAt}, !s.Stalls.Any(k.Group, k.Subscription)
 	}
 	status := Status{Since: job.DownSince, Cause: "the job " + peers.DescribeJob(job, now), NeedsPerson: alarmed}
+	status.JobTrouble = job.Trouble
 	switch job.Trouble {
 	case "":
 		status.State = Idle
@@ -52,16 +53,22 @@ func (t *Problem) describeJobs(s *state.State, now time.Time, some []*state.Outa
 	t.Advice = map[state.JobTrouble]string{
 		state.JobFailed:  "Read the job's log.",
 		state.JobMissed:  "Check the job's scheduler.",
-		state.JobOverran: "Stop that run if it hangs, or else raise its next_run_within.",
+		state.JobOverran: "Stop that run if it hangs, or else give the job a longer period.",
 	}[job.Trouble]
-	if open := job.OpenFailures(); job.Trouble == state.JobFailed && open[len(open)-1].Result != state.JobRunFailed {
+	open := job.OpenFailures()
+	if job.Trouble == state.JobFailed && len(open) > 0 && open[len(open)-1].Result != state.JobRunFailed {
 		t.Advice = "Find out what has stopped that run."
 	}
 	t.Advice += " The alarm ends when a run succeeds."
-	if s.Workloads.Declares(group, job.Subscription) {
-		t.Advice += " If the job is no longer needed, remove it from the workload's subscriptions, and then run "
-	} else {
-		t.Advice += " If the job is no longer needed, run "
+	switch {
+	case t.Count > 1:
+		t.Advice += " Retire a job that is no longer needed on its page, or with `coordsvc workload remove`."
+	case job.Declared:
+		t.Advice += " If the job is no longer needed, delete it from the workload's jobs."
+	case s.Workloads.Declares(group, job.Subscription):
+		t.Advice += " If the job is no longer needed, remove it from the workload's subscriptions, and then run " +
+			shellCommand("workload remove", group, job.Subscription) + "."
+	default:
+		t.Advice += " If the job is no longer needed, run " + shellCommand("workload remove", group, job.Subscription) + "."
 	}
-	t.Advice += shellCommand("workload remove", group, job.Subscription) + "."
 }

@@ -56,6 +56,8 @@ type Status struct {
 	Cause string
 	// Obstacle is the API's code for the cause, such as "no_room", or "".
 	Obstacle string
+	// JobTrouble is what is wrong with its job, or "".
+	JobTrouble state.JobTrouble
 	// StopsLate is true if its owner should have stopped it by now.
 	StopsLate bool
 	// NeedsPerson is true if the subscription is part of an open alarm.
@@ -65,6 +67,10 @@ type Status struct {
 // DisplayName returns the name of the status in pages and messages. It is more specific than that of its State.
 func (s *Status) DisplayName() string {
 	switch {
+	case s.State == Waiting && s.JobTrouble == state.JobMissed:
+		return "missed a run"
+	case s.State == Stalled && s.JobTrouble == state.JobOverran:
+		return "running too long"
 	case s.State == Failing && s.Cause == crashes:
 		return model.WordCrashLoop
 	case s.State == Starting && s.NeedsPerson:

@@ -199,7 +199,11 @@ func jobWaitsUntil(d *state.Draft, job *state.Job, at time.Time) bool {
 
 // storeJob writes a job, or deletes it if job is nil.
 func storeJob(d *state.Draft, name string, job *state.Job) {
-	if !reflect.DeepEqual(d.Jobs.Get(name), job) {
+	old := d.Jobs.Get(name)
+	if old != nil && job == nil && d.Crashes.Get(name) != nil { // its failed runs must not become a crash loop
+		d.PutCrashStreak(name, nil)
+	}
+	if !reflect.DeepEqual(old, job) {
 		d.PutJob(name, job)
 	}
 	d.EnqueueOutage(name)

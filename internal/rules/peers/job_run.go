@@ -66,8 +66,11 @@ func isJobWork(s *state.State, p *state.Peer, sub string) bool {
 func tellJobs(d *state.Draft, old, p *state.Peer) {
 	tell := func(run *state.Peer, result *state.JobRun) {
 		subs := slices.Concat(run.Serves, run.Dropped())
+		// Only a run's first word of a name creates its job, so that a job can be retired while it runs.
 		if !run.IsJobRun() {
 			subs = d.JobsAmong(run.Group, subs...)
+		} else if old.IsJobRun() && old.ProcessStart().Equal(run.ProcessStart()) {
+			subs = slices.Concat(state.Without(subs, old.Serves, old.Dropped()), d.JobsAmong(run.Group, subs...))
 		}
 		d.EnqueueJobNews(state.JobNews{Group: run.Group, Subscriptions: subs, Run: run, Result: result})
 	}
