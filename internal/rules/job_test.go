@@ -249,7 +249,7 @@ func TestUpdateJobs(t *testing.T) {
 			l.passes(10 * time.Second)
 			l.interrupts("a", func() { assert.Regexp(l.t, "^changing|^fine", l.summary()) })
 			l.passes(time.Minute)
-		}, []string{"50s orphaned [s]"}, "was interrupted on a .*its last line was: got SIGTERM. Find out"},
+		}, []string{"50s orphaned [s]"}, "was interrupted on a .*last line: got SIGTERM.. Find out"},
 		"a retry that begins before the interrupted run has exited": {func(l *timeline) {
 			l.beginsRun("a")
 			l.passes(10 * time.Second)

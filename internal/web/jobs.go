@@ -88,5 +88,5 @@ func (p *screen) jobRuns(job *query.Job) node {
 
 // tookText returns nil for a run without heartbeats, whose duration is unknown.
 func tookText(d time.Duration) node {
-	return when(d > 0, pick(d < time.Second, "under 1 s", durationText(d.Round(time.Second))))
+	return when(d > 0, pick(d < time.Second, "under 1 s", durationText(d.Round(time.Second/10))))
 }

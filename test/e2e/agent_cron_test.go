@@ -61,7 +61,7 @@ func TestAJobsRunHasItsResult(t *testing.T) {
 		script, state, cause string
 	}{
 		"succeeded":   {"exit 0", "idle", "last succeeded"},
-		"failed":      {"echo first >&2; echo no space >&2; exit 3", "failing", "exit code 3.*last line was: no space$"},
+		"failed":      {"echo first >&2; echo no space >&2; exit 3", "failing", "exit code 3.*last line: no space.$"},
 		"interrupted": {"trap 'exit 0' TERM; echo up; sleep 60 & wait", "failing", "was interrupted on host "},
 	} {
 		for job, flags := range map[string][]string{

@@ -53,5 +53,5 @@ func lastLineOf(run *state.JobRun) string {
 		return ""
 	}
 	lines := strings.Split(run.Stderr, model.LineSeparator)
-	return "; its last line was: " + lines[len(lines)-1]
+	return " (last line: " + lines[len(lines)-1] + ")"
 }
