@@ -5874,7 +5874,7 @@ components:
         version: {type: string, description: 'The run''s label `version`.'}
         result: {type: string, description: '`succeeded`, `failed`, `interrupted` or `lost`. More may be added.'}
         began_at: {type: string, format: date-time}
-        duration_seconds: {type: number, format: double, description: 'For a lost run, until its last heartbeat. It is 0 for a run without heartbeats.'}
+        duration_seconds: {type: number, format: double, description: 'For a lost run, until its last heartbeat, and for an interrupted one, until its signal. It is 0 if it is unknown.'}
         exit_code: {type: integer}
         stderr: {type: string, description: 'The last lines of standard error, if the run was no success and has reported them.'}
     Run:
@@ -6139,6 +6139,22 @@ components:
             this time has passed without another run. With the intent `health_failure`, the run has failed, or was
             interrupted if `metadata` has `"interrupted": true`. The alarm shows `exit_code` and `stderr` from `metadata`.
             The default is 0, which means that the worker is no job.
+        began_seconds_ago:
+          type: number
+          format: double
+          minimum: 0
+          maximum: 31536000
+          nullable: true
+          description: >-
+            How long before this attempt to send the notification a job's run began. With it, runs keep their order even if
+            they report after an outage.
+        stopped_seconds_ago:
+          type: number
+          format: double
+          minimum: 0
+          maximum: 31536000
+          nullable: true
+          description: Likewise, how long ago the run ended, or was asked to stop.
     ShutdownReply:
       type: object
       required: [notification, status, outcome, time_remaining_seconds]

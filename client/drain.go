@@ -214,6 +214,10 @@ func (w *Worker) sendShutdown(ctx context.Context, began time.Time) error {
 		body.InFlightCount = nil
 		body.NextRunWithinSeconds = nilIfZero(w.opts.NextRunWithin.Seconds())
 	}
+	if body.NextRunWithinSeconds != nil {
+		body.BeganSecondsAgo = new(time.Since(w.startedAt).Seconds())
+		body.StoppedSecondsAgo = new(time.Since(began).Seconds())
+	}
 	body.Intent = d.Intent
 	body.DrainTimeoutSeconds = new(left.Seconds())
 	if text, err := json.Marshal(d.Metadata); err != nil {

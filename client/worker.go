@@ -17,6 +17,7 @@ type Worker struct {
 	replicas *replicas
 	signals
 	lifetimes
+	startedAt time.Time
 	// farewellBy is the deadline for the final notification. It is set before ended is closed.
 	farewellBy time.Time
 	running    sync.WaitGroup
@@ -120,6 +121,7 @@ func Start(ctx context.Context, o Options) (*Worker, error) {
 	life, abandon := context.WithCancel(context.WithoutCancel(ctx))
 	w := &Worker{
 		opts: o, replicas: at, lifetimes: lifetimes{abandon: abandon, life: life},
+		startedAt: time.Now(),
 		signals: signals{
 			wake: make(chan struct{}, 1), answered: make(chan struct{}, 1), claimed: make(chan struct{}, 1),
 			ended: make(chan struct{}), announced: make(chan struct{}), done: make(chan struct{}),

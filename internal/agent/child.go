@@ -49,7 +49,12 @@ func (e exitStatus) asFailure() error {
 // failedError is the error for a child that did not exit cleanly.
 type failedError struct{ exitStatus }
 
-func (f failedError) Error() string { return "the program failed: " + f.String() }
+func (f failedError) Error() string {
+	if f.interrupted {
+		return "the run was interrupted: " + f.String()
+	}
+	return "the program failed: " + f.String()
+}
 
 // asInterruption returns the error for a job's run that was asked to stop. It has not done its work, whatever its exit
 // code says.

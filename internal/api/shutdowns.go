@@ -64,6 +64,8 @@ func shutdownMessage(b *apigen.ShutdownRequest, typos []string) (model.Shutdown,
 		Finished:             wire.Value(b.Finished),
 		Transient:            wire.Value(b.Transient),
 		NextRunWithin:        wire.Duration(wire.Value(b.NextRunWithinSeconds)),
+		BeganAgo:             wire.Duration(wire.Value(b.BeganSecondsAgo)),
+		StoppedAgo:           wire.Duration(wire.Value(b.StoppedSecondsAgo)),
 		Typos:                typos,
 	}
 	wrong.RequireID(n.InstanceID, typos)

@@ -64,7 +64,7 @@ func (f *clientFlags) lacksGroup(ctx context.Context, group string) bool {
 	if err != nil || len(peers.Items) > 0 {
 		return false
 	}
-	_, err = get[rest.Workload](ctx, f, workloadPath(group))
+	_, err = get[rest.Workload](ctx, f, groupPath(group))
 	return notFound(err)
 }
 

@@ -68,6 +68,9 @@ var nameRules = []maskRule{
 	{regexp.MustCompile(secretName + `(?::| =) +` + bare), isProse},
 	// A command's flag, in a line or in a list of arguments.
 	{regexp.MustCompile(`--[\w-]*` + secretName + `(?:` + quote + `,\s*` + quoted + `| +` + bare + `)`), isProse},
+	// The short flags of some programs, as `set -x` prints them.
+	{pattern: regexp.MustCompile(`\b(?:mysql|mariadb)[\w-]* (?:[^|\n]* )?-p'?([^\s']+)|\bsshpass -p *'?([^\s']+)`)},
+	{pattern: regexp.MustCompile(`\bcurl (?:[^|\n]* )?(?:-u|--user) *'?[^\s:]+:([^\s']+)`)},
 }
 
 // MaskSecrets replaces the passwords, tokens and keys in a worker's text by asterisks, and also the query values of its
@@ -79,7 +82,9 @@ func MaskSecrets(text string) string {
 		}
 	}
 	lower := strings.ToLower(text)
-	nameHints := []string{"pass", "pwd", "secret", "token", "key", "bearer", "authorization", "identified"}
+	nameHints := []string{
+		"pass", "pwd", "secret", "token", "key", "bearer", "authorization", "identified", "mysql", "mariadb", "curl",
+	}
 	if slices.ContainsFunc(nameHints, func(hint string) bool { return strings.Contains(lower, hint) }) {
 		for _, rule := range nameRules {
 			text = rule.apply(text)

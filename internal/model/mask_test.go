@@ -25,6 +25,8 @@ func TestMaskSecrets(t *testing.T) {
 		{"nonnumeric port: 's3cret@db.example'", "nonnumeric port: '***@db.example'"},
 		{`{"url":"https:\/\/ann:s3cret@h\/x"}`, `{"url":"https:\/\/***@h\/x"}`},
 		{"redis://ann:123456@cache", "redis://***@cache"},
+		{"+ mysqldump -uroot -phunter2 shop | mysql -P3306 -p", "+ mysqldump -uroot -p*** shop | mysql -P3306 -p"},
+		{"+ curl -s -u ann:hunter2 db | sshpass -p hunter2 ssh -p 22", "+ curl -s -u ann:*** db | sshpass -p *** ssh -p 22"},
 		{"Server=db;Pwd=s3cret;", "Server=db;Pwd=***;"},
 		{"Command 'PGPASSWORD=swordfish psql -h db' failed", "Command 'PGPASSWORD=*** psql -h db' failed"},
 		{`DB_PASSWORD="two words" STRIPE_KEY=sk_1 api-key=abc`, `DB_PASSWORD="***" STRIPE_KEY=*** api-key=***`},

@@ -151,6 +151,8 @@ type Shutdown struct {
 	Transient bool
 	// NextRunWithin is set in the last notification of a job's run. It is how soon the next run must begin.
 	NextRunWithin time.Duration
+	// BeganAgo and StoppedAgo say when that run began, and when it ended or was asked to stop. They are 0 if unknown.
+	BeganAgo, StoppedAgo time.Duration
 	// GroupOmitted is true if Group is the default only because an HTTP request named none.
 	GroupOmitted bool
 	// OnBehalf is true if the service created the notification from a cloud provider's termination notice. The process

@@ -145,6 +145,14 @@ func (l Limits) checkShutdownFields(wrong *FieldErrors, n *Shutdown) {
 	}
 	l.checkIncarnation(wrong, n.Incarnation)
 	checkNextRun(wrong, n.NextRunWithin)
+	checkAgo(wrong, "/began_seconds_ago", n.BeganAgo)
+	checkAgo(wrong, "/stopped_seconds_ago", n.StoppedAgo)
+}
+
+func checkAgo(wrong *FieldErrors, pointer string, ago time.Duration) {
+	if ago < 0 || ago > 365*day {
+		wrong.Add(pointer, "must be from 0 to a year")
+	}
 }
 
 func checkNextRun(wrong *FieldErrors, within time.Duration) {

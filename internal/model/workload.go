@@ -180,6 +180,8 @@ func (l Limits) checkJobs(wrong *FieldErrors, w *Workload) {
 	for _, name := range names {
 		if fault := idProblem(name, l.IDBytes); fault != "" {
 			wrong.Add("/jobs", "has a name that "+fault)
+		} else if r, err := ranges.Parse(name); err == nil && r.Len() > 1 {
+			wrong.Add("/jobs"+escapePointer(name), "is a range; give each job by its name")
 		} else if period := w.Jobs[name]; period < time.Second || period > MaxJobPeriod {
 			wrong.Add("/jobs"+escapePointer(name), fmt.Sprintf("must be from 1 second to %d days", MaxJobPeriod/day))
 		}

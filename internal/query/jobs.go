@@ -5,6 +5,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/rules/health"
+	"github.com/coordsvc/coordsvc/internal/rules/peers"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -51,4 +52,23 @@ func (rd *Reader) JobRuns(job *Job) (runs []JobRun) {
 		runs = append(runs, JobRun{run, logged.LogsURL})
 	}
 	return runs
+}
+
+func explainJob(d *state.Draft, job *state.Job) Explanation {
+	e := Explanation{
+		Summary: "The job " + peers.DescribeJob(job, d.Now) + ". Its scheduler starts its runs, so coordsvc moves nothing.",
+	}
+	if due := peers.JobTroubleDue(&d.State, job); !due.IsZero() && !d.Outages.Get(job.Name()).Raised() {
+		e.Next = append(e.Next, Step{What: "An alarm is raised.", At: model.Later(due, d.QuietUntil)})
+	}
+	switch {
+	case job.Trouble != "":
+		e.Next = append(e.Next, Step{What: "Its trouble ends with a good run, or with `coordsvc orphans dismiss`."})
+	case job.IsRunning():
+		e.Next = append(e.Next, Step{What: "Its run on " + job.Runner + " has taken too long.", At: job.EndBy()})
+	default:
+		e.Next = append(e.Next,
+			Step{What: "Its next run is overdue, unless `coordsvc workload remove` retires it.", At: job.NextRunBy()})
+	}
+	return e
 }

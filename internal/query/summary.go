@@ -207,9 +207,9 @@ func (rd *Reader) groupSummary(v *state.State, group string) GroupSummary {
 	if w := v.StaleGroups.Get(group); w != nil {
 		g.MassStaleUntil = w.DelayedUntil
 	}
-	for _, s := range model.Statuses() {
-		if n := v.Peers.CountWithStatus(group, s); n > 0 {
-			g.Peers[s] = n
+	for p, class := range v.Peers.Classes(group, "", "") {
+		if !p.IsJobRun() {
+			g.Peers[p.Status] += class.Len
 		}
 	}
 	return g

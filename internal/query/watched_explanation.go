@@ -25,6 +25,9 @@ func isLeftToWorkers(v *state.State, k model.SubscriptionKey) bool {
 // explain.
 func explainWatched(d *state.Draft, k model.SubscriptionKey) Explanation {
 	v := &d.State
+	if job := v.Jobs.Of(k.Group, k.Subscription); job != nil {
+		return explainJob(d, job)
+	}
 	healthy := healthyIn(v, k.Group)
 	e := Explanation{
 		Summary: "The workers of this group choose their own work, so coordsvc moves nothing.", WorkerCount: healthy.Len,
@@ -53,8 +56,6 @@ func watchedSummary(v *state.State, k model.SubscriptionKey, status *health.Stat
 		return fmt.Sprintf("It runs on %s, but %s.", strings.Join(ids, ", "), status.Cause)
 	case len(ids) > 0:
 		return fmt.Sprintf("It runs on %s.", strings.Join(ids, ", "))
-	case status.State == health.Idle:
-		return "It is idle, because " + status.Cause + "."
 	case former == nil:
 		return "No worker reports it."
 	case former.WorksInDrain():
@@ -82,9 +83,6 @@ func watchedSteps(d *state.Draft, k model.SubscriptionKey, status *health.Status
 	needed := v.Wanted(k.Group, k.Subscription) || isUndeclared(v, k) // a dismissed subscription is not needed
 	if !needed || v.Peers.Served(k.Group, k.Subscription, "") {
 		return nil
-	}
-	if job := v.Jobs.Of(k.Group, k.Subscription); job.IsIdle() {
-		return []Step{{What: "Its next run is overdue, unless `coordsvc workload remove` retires it.", At: job.NextRunBy()}}
 	}
 	if former := leftBy(v, k); former != nil && former.Status == model.StatusDraining {
 		next = append(next, Step{What: "The drain of " + former.ID + " ends.", At: former.Drain.Deadline})

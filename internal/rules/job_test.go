@@ -52,6 +52,16 @@ func (l *timeline) interrupts(id string, during func()) {
 	l.announce(&n)
 }
 
+// reportsLate delivers the result of a run of one second, which an outage has delayed.
+func (l *timeline) reportsLate(id string, intent model.Intent, ago time.Duration) {
+	l.announce(&model.Shutdown{
+		Group: model.DefaultGroup, InstanceID: id, Incarnation: id, Intent: intent, Finished: true, HasDrainTimeout: true,
+		Subscriptions: []string{"s"}, HasSubscriptions: true, NextRunWithin: jobPeriod,
+		BeganAgo: ago + time.Second, StoppedAgo: ago,
+	})
+	l.passes(time.Second)
+}
+
 func (l *timeline) job() *state.Job { return l.draft.Jobs.Of(model.DefaultGroup, "s") }
 
 func (l *timeline) dismissesJob() {
@@ -104,7 +114,7 @@ func TestUpdateJobs(t *testing.T) {
 			assert.Regexp(l.t, idle, l.summary())
 			l.passes(time.Minute)
 			assert.Empty(l.t, l.journal("orphan.*"))
-		}, []string{"5m40s orphaned [s]"}, "^down: 1 job .* has missed a run, and last succeeded 5 min ago.*scheduler"},
+		}, []string{"5m40s orphaned [s]"}, "^down: 1 job .* has missed a run that was due 50 s ago, and last succeeded 5 min ago.*scheduler"},
 		"a run that is a little late": {func(l *timeline) {
 			l.runs("a", good)
 			l.passes(4*time.Minute + 30*time.Second)
@@ -266,8 +276,24 @@ func TestUpdateJobs(t *testing.T) {
 			l.beginsRun("b")
 			l.exits("b", good)
 			l.passes(2 * time.Minute)
-			assert.Equal(l.t, state.JobRunLost, l.job().Last().Result)
+			assert.Equal(l.t, state.JobRunLost, l.job().Runs[0].Result)
 		}, nil, idle},
+		"an earlier success reports after the failure": {func(l *timeline) {
+			l.reportsLate("b", bad, 10*time.Second)
+			l.reportsLate("a", good, 20*time.Second)
+			l.passes(time.Minute)
+		}, []string{"32s orphaned [s]"}, "failed on b"},
+		"a failure reports after its retry": {func(l *timeline) {
+			l.reportsLate("b", good, 10*time.Second)
+			l.reportsLate("a", bad, 20*time.Second)
+			l.passes(time.Minute)
+		}, nil, idle},
+		"a stray run leaves a lasting worker its subscription": {func(l *timeline) {
+			l.starts("w", nil, "s")
+			l.runs("a", good)
+			l.exits("w", good)
+			assert.Len(l.t, l.journal("orphan.*"), 1)
+		}, nil, "1 subscription is without a worker"},
 		"a lost run comes back": {func(l *timeline) {
 			l.beginsRun("a")
 			hb := l.vanishes("a")
@@ -285,7 +311,7 @@ func TestUpdateJobs(t *testing.T) {
 				w.Jobs, w.LogsURL = map[string]time.Duration{"s": 2 * time.Minute}, "https://logs.example"
 			})
 			l.passes(2 * time.Minute)
-		}, []string{"2m30s unserved [s]"}, "has missed a run, and has never succeeded"},
+		}, []string{"2m30s unserved [s]"}, "has missed a run .*, and has never succeeded"},
 		"the declared period wins, and outlasts a lasting worker": {func(l *timeline) {
 			l.declaresJob(10 * time.Minute)
 			l.runs("a", good)

@@ -110,7 +110,7 @@ func (j *Job) afterLoad() {
 	if run == nil || !run.EndedAt.After(j.Last().EndedAt) {
 		return
 	}
-	run.BeganAt = run.EndedAt
+	run.BeganAt, run.StoppedAt = run.EndedAt, run.EndedAt
 	j.SuccessBeganAt = j.SucceededAt
 	switch {
 	case run.EndedAt.Equal(j.SucceededAt):

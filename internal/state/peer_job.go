@@ -82,7 +82,7 @@ func (j *Job) Last() JobRun {
 // OpenFailures returns the bad runs that neither a success nor a dismissal has ended, the oldest first.
 func (j *Job) OpenFailures() []JobRun {
 	return slices.DeleteFunc(slices.Clone(j.Runs), func(run JobRun) bool {
-		return run.Result == JobRunSucceeded || run.Dismissed || !run.FailedAt().After(j.SuccessBeganAt)
+		return run.Result == JobRunSucceeded || run.Dismissed || !run.StoppedAt.After(j.SuccessBeganAt)
 	})
 }
 

@@ -31,11 +31,12 @@ type JobRun struct {
 
 	Version string    `json:"version,omitempty"`
 	Result  JobResult `json:"result,omitempty"`
-	// BeganAt equals EndedAt if the run has sent no heartbeat.
-	BeganAt time.Time `json:"began_at,omitzero"`
-	EndedAt time.Time `json:"ended_at"`
-	// StoppedAt is the signal of an interrupted run, or the last heartbeat of a lost one.
+	// BeganAt is when the run began. StoppedAt is when it ended, was asked to stop, or was last heard.
+	BeganAt   time.Time `json:"began_at,omitzero"`
 	StoppedAt time.Time `json:"stopped_at,omitzero"`
+	// HeardAt and EndedAt are when the service learned of its beginning and of its result, which an outage delays.
+	HeardAt time.Time `json:"heard_at,omitzero"`
+	EndedAt time.Time `json:"ended_at"`
 	// ExitCode is nil if the run has reported none.
 	ExitCode *int `json:"exit_code,omitempty"`
 	// Stderr has the last lines of a bad run's standard error, if its agent reports them.
@@ -44,22 +45,17 @@ type JobRun struct {
 	Dismissed bool `json:"dismissed,omitempty"`
 }
 
-// FailedAt returns from when a retry of a bad run may begin.
-func (r JobRun) FailedAt() time.Time { return cmp.Or(r.StoppedAt, r.EndedAt) }
-
-// Duration returns for how long the run is known to have been going.
-func (r JobRun) Duration() time.Duration {
-	if r.Result == JobRunLost {
-		return max(r.FailedAt().Sub(r.BeganAt), 0)
-	}
-	return r.EndedAt.Sub(r.BeganAt)
-}
+// Duration returns for how long the run is known to have worked.
+func (r JobRun) Duration() time.Duration { return max(r.StoppedAt.Sub(r.BeganAt), 0) }
 
 // JobEnd is what the last notification of a job's run has said.
 type JobEnd struct {
 	At     time.Time     `json:"at"`
 	Within time.Duration `json:"within_ns"`
 	Failed bool          `json:"failed,omitempty"`
+	// BeganAt and StoppedAt equal At, unless the notification has said when the run began and stopped.
+	BeganAt   time.Time `json:"began_at,omitzero"`
+	StoppedAt time.Time `json:"stopped_at,omitzero"`
 }
 
 // JobEnd returns how a peer's run of a job has ended, or nil. The receiver may be nil.
@@ -98,10 +94,13 @@ func (p *Peer) JobResult() *JobRun {
 	_ = json.Unmarshal(p.Drain.Metadata, &said) // a worker may send any metadata
 	run := p.endedRun(JobRunSucceeded, cmp.Or(cmp.Or(end, &JobEnd{}).At, p.Drain.FinishedAt, p.Since))
 	run.ExitCode = said.ExitCode
+	if end != nil && !end.BeganAt.IsZero() {
+		run.BeganAt, run.StoppedAt = model.Earlier(run.BeganAt, end.BeganAt), end.StoppedAt
+	}
 	switch {
 	case said.Interrupted, end == nil && !p.AnnouncedFailure() && (said.ExitCode == nil || *said.ExitCode != 0):
 		run.Result = JobRunInterrupted
-		run.StoppedAt = p.Drain.ReceivedAt
+		run.StoppedAt = model.Earlier(run.StoppedAt, p.Drain.ReceivedAt)
 	case end != nil && end.Failed, end == nil && p.AnnouncedFailure():
 		run.Result = JobRunFailed
 	default:
@@ -121,7 +120,8 @@ func (p *Peer) LostRun(lastHeard, noticed time.Time) *JobRun {
 func (p *Peer) endedRun(result JobResult, at time.Time) *JobRun {
 	return &JobRun{
 		Process: model.Process{ID: p.InstanceID(), Incarnation: p.Incarnation}, Version: p.Version(), Result: result,
-		BeganAt: model.Earlier(p.ProcessStart(), at).UTC(), EndedAt: at.UTC(),
+		BeganAt: model.Earlier(p.ProcessStart(), at).UTC(), StoppedAt: at.UTC(),
+		HeardAt: p.ProcessStart().UTC(), EndedAt: at.UTC(),
 	}
 }
 

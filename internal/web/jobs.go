@@ -28,7 +28,7 @@ func (p *screen) jobs(b *query.Board) node {
 	return table(p, "jobs", "Jobs", columns, list, func(job *query.Job) views.Row {
 		last := job.Last()
 		r := row(elementID("job", job.Subscription), p.subscriptionLink(job.Group, job.Subscription),
-			p.state(&job.Status), cmp.Or(all(runResult(&last), subline(p.ago(last.EndedAt))), dim("none")),
+			p.state(&job.Status), cmp.Or(all(runResult(&last), subline(p.ago(last.StoppedAt))), dim("none")),
 			cmp.Or(p.ago(job.SucceededAt), dim("never")), p.runDue(job))
 		r.Key = stateStatus(&job.Status).Key
 		return r

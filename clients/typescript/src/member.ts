@@ -116,6 +116,7 @@ export abstract class Member {
   protected failures = 0;
   protected announcementFailed = false;
   protected leavingSince: number | undefined;
+  readonly #began = clock();
   readonly #who: { group: string; instance_id: string; incarnation: string };
   readonly #labels: object;
   readonly #lifeline: Lifeline;
@@ -337,12 +338,13 @@ export abstract class Member {
       Object.assign(notice, { open: true, due: Infinity });
       const timeout = finished ? this.service.farewellTimeout : undefined;
       const period = finished ? this.nextRunWithin : undefined;
+      const run = period && {
+        next_run_within_seconds: period,
+        began_seconds_ago: clock() - this.#began,
+        stopped_seconds_ago: clock() - this.leavingSince,
+      };
       void this.service
-        .call(
-          "/v1/shutdowns",
-          { ...this.#who, ...body, next_run_within_seconds: period },
-          { timeout, signal: this.#ended.signal },
-        )
+        .call("/v1/shutdowns", { ...this.#who, ...body, ...(run || {}) }, { timeout, signal: this.#ended.signal })
         .then(
           () => finished && this.#ended.abort(),
           (error: Error) => {

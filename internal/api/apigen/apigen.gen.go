@@ -1718,7 +1718,7 @@ type Job struct {
 type JobRun struct {
 	BeganAt time.Time `json:"began_at"`
 
-	// DurationSeconds For a lost run, until its last heartbeat. It is 0 for a run without heartbeats.
+	// DurationSeconds For a lost run, until its last heartbeat, and for an interrupted one, until its signal. It is 0 if it is unknown.
 	DurationSeconds float64 `json:"duration_seconds"`
 	ExitCode        *int    `json:"exit_code,omitempty"`
 	InstanceID      string  `json:"instance_id"`
@@ -2742,6 +2742,9 @@ type ShutdownReplyOutcome string
 
 // ShutdownRequest defines model for ShutdownRequest.
 type ShutdownRequest struct {
+	// BeganSecondsAgo How long before this attempt to send the notification a job's run began. With it, runs keep their order even if they report after an outage.
+	BeganSecondsAgo *float64 `json:"began_seconds_ago,omitempty"`
+
 	// DrainTimeoutSeconds How long the drain takes, from arrival. At most `max_drain` (24 h unless configured). If neither this nor
 	// `expected_completion_at` is given, the drain takes 30 s.
 	DrainTimeoutSeconds *float64 `json:"drain_timeout_seconds,omitempty"`
@@ -2781,6 +2784,9 @@ type ShutdownRequest struct {
 	// interrupted if `metadata` has `"interrupted": true`. The alarm shows `exit_code` and `stderr` from `metadata`.
 	// The default is 0, which means that the worker is no job.
 	NextRunWithinSeconds *float64 `json:"next_run_within_seconds,omitempty"`
+
+	// StoppedSecondsAgo Likewise, how long ago the run ended, or was asked to stop.
+	StoppedSecondsAgo *float64 `json:"stopped_seconds_ago,omitempty"`
 
 	// Subscriptions The subscriptions that the worker leaves. The default is the list in its last heartbeat.
 	Subscriptions *[]string `json:"subscriptions,omitempty"`

@@ -59,7 +59,7 @@ func (t *Problem) describeJobs(s *state.State, now time.Time, some []*state.Outa
 	if job.Trouble == state.JobFailed && len(open) > 0 && open[len(open)-1].Result != state.JobRunFailed {
 		t.Advice = "Find out what has stopped that run."
 	}
-	t.Advice += " The alarm ends when a run succeeds."
+	t.Advice += " The alarm ends when the job runs well again, or with `coordsvc orphans dismiss`."
 	switch {
 	case t.Count > 1:
 		t.Advice += " Retire a job that is no longer needed on its page, or with `coordsvc workload remove`."

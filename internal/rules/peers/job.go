@@ -86,7 +86,7 @@ func updateJob(d *state.Draft, group, sub string, news *state.JobNews) {
 		job = *old
 	case declared > 0:
 		job = state.Job{Group: group, Subscription: sub, WatchedSince: d.Now.UTC()}
-	case old == nil && news.Run.IsJobRun() && (news.Result == nil || news.Result.Result != state.JobRunLost):
+	case old == nil && beginsJob(&d.State, sub, news):
 		job = state.Job{Group: group, Subscription: sub, WatchedSince: news.Run.ProcessStart().UTC()}
 	default:
 		storeJob(d, name, nil)
@@ -104,6 +104,16 @@ func updateJob(d *state.Draft, group, sub string, news *state.JobNews) {
 	}
 	retireOrphans(d, &job)
 	storeJob(d, name, &job)
+}
+
+// beginsJob reports whether a run makes a subscription a job's. A stray run must not take it from a lasting worker.
+func beginsJob(s *state.State, sub string, news *state.JobNews) bool {
+	if !news.Run.IsJobRun() || news.Result != nil && news.Result.Result == state.JobRunLost {
+		return false
+	}
+	// If the runs give their period only at their end, another one that is going looks like a lasting worker.
+	return news.Run.NextRunWithin == 0 || !slices.ContainsFunc(s.Peers.Serving(news.Group, sub).First(maxNamed),
+		func(p *state.Peer) bool { return !p.IsJobRun() })
 }
 
 // reviewJob sets the fields that follow from the job's runs and the time.

@@ -50,7 +50,10 @@ func recordJobEnd(d *state.Draft, old, p *state.Peer, n *model.Shutdown, outcome
 	if n.NextRunWithin == 0 || !p.IsWatched() || p.IsReplacement() {
 		return
 	}
-	p.Drain.Job = &state.JobEnd{At: d.Now.UTC(), Within: n.NextRunWithin, Failed: n.Intent == model.IntentHealthFailure}
+	p.Drain.Job = &state.JobEnd{
+		At: d.Now.UTC(), Within: n.NextRunWithin, Failed: n.Intent == model.IntentHealthFailure,
+		BeganAt: d.Now.Add(-max(n.BeganAgo, n.StoppedAgo)).UTC(), StoppedAt: d.Now.Add(-n.StoppedAgo).UTC(),
+	}
 	// A run may stop reporting its work before it ends.
 	dropped := forgetDrops(p, func(state.Drop) bool { return true })
 	p.Serves = slices.Concat(p.Serves, state.Without(dropped, p.Serves))
@@ -114,7 +117,7 @@ func hearOfRun(job *state.Job, news *state.JobNews) {
 	run := *news.Result
 	run.Dismissed = run.Result != state.JobRunSucceeded && run.EndedAt.Before(job.WatchedSince)
 	if i >= 0 {
-		run.BeganAt = job.Runs[i].BeganAt
+		run.BeganAt = model.Earlier(run.BeganAt, job.Runs[i].BeganAt)
 		run.Dismissed = job.Runs[i].Dismissed && run.Result != state.JobRunSucceeded
 		job.Runs = slices.Delete(job.Runs, i, i+1)
 	}
@@ -127,7 +130,7 @@ func isRunOf(known *state.JobRun, p *state.Peer, result *state.JobRun) bool {
 	if known.ID != p.InstanceID() || known.Incarnation != p.Incarnation {
 		return false
 	}
-	if known.BeganAt.Equal(p.ProcessStart()) {
+	if known.HeardAt.Equal(p.ProcessStart()) {
 		return true
 	}
 	// The run's record had gone when its report came, or came again.
@@ -137,11 +140,11 @@ func isRunOf(known *state.JobRun, p *state.Peer, result *state.JobRun) bool {
 
 func addRun(job *state.Job, run *state.JobRun) {
 	if run.Result == state.JobRunSucceeded {
-		job.SucceededAt = model.Later(job.SucceededAt, run.EndedAt)
+		job.SucceededAt = model.Later(job.SucceededAt, run.StoppedAt)
 		job.SuccessBeganAt = model.Later(job.SuccessBeganAt, run.BeganAt)
 	}
 	job.Runs = append(job.Runs, *run)
-	slices.SortStableFunc(job.Runs, func(a, b state.JobRun) int { return a.EndedAt.Compare(b.EndedAt) })
+	slices.SortStableFunc(job.Runs, func(a, b state.JobRun) int { return a.StoppedAt.Compare(b.StoppedAt) })
 	if len(job.Runs) <= keptJobRuns {
 		return
 	}

@@ -24,7 +24,9 @@ func DescribeJob(job *state.Job, now time.Time) string {
 		last := &failures[len(failures)-1]
 		return describeBadRun(last, now) + ", and " + success + lastLineOf(last)
 	case job.Trouble != "":
-		return "has missed a run, and " + success
+		return "has missed a run that was due " + spelling.Age(now.Sub(job.NextRunBy())) + " ago, and " + success
+	case job.IsRunning():
+		return "is running on " + job.Runner + ", and " + success
 	case len(job.Runs) == 0:
 		success = "has not run yet"
 	}
@@ -36,7 +38,7 @@ func describeBadRun(run *state.JobRun, now time.Time) string {
 	if run.Version != "" {
 		runner += " (version " + run.Version + ")"
 	}
-	when := " " + spelling.Age(now.Sub(run.EndedAt)) + " ago"
+	when := " " + spelling.Age(now.Sub(run.StoppedAt)) + " ago"
 	switch {
 	case run.Result == state.JobRunLost:
 		return "has lost its run on " + runner + ", which stopped without reporting its end"

@@ -18,6 +18,7 @@ final class Departure {
   final double length;
 
   private final Member member;
+  private final double began = Time.now();
   private volatile double since = Time.NEVER;
   private String intent;
   private List<String> subscriptions;
@@ -104,8 +105,10 @@ final class Departure {
     body.put("drain_timeout_seconds", finished ? 0 : Math.max(0, since + length - now));
     body.put("finished", finished);
     body.put("subscriptions", subscriptions);
-    if (finished) {
+    if (finished && member.isJob()) {
       member.addPeriod(body);
+      body.put("began_seconds_ago", Math.max(0, now - began));
+      body.put("stopped_seconds_ago", Math.max(0, now - since));
     }
     open = true;
     due = Time.NEVER;
