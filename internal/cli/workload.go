@@ -65,7 +65,8 @@ func workloadShowCommand(s *streams) *cobra.Command {
 			isChosen := func(p decoded[rest.Placement]) bool { return p.value.Undeclared != nil && p.value.Job == nil }
 			// The declared subscriptions come first.
 			if n := len(all); n > 0 && all[0].value.Undeclared == nil && all[0].value.Job == nil && !withUndeclared {
-				if all = slices.DeleteFunc(all, isChosen); len(all) < n {
+				all = slices.DeleteFunc(all, isChosen)
+				if len(all) < n {
 					s.warnf("workers have chosen %d more that the workload does not declare; --all lists them", n-len(all))
 				}
 			}

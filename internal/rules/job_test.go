@@ -292,7 +292,7 @@ func TestUpdateJobs(t *testing.T) {
 			l.starts("w", nil, "s")
 			l.runs("a", good)
 			l.exits("w", good)
-			assert.Len(l.t, l.journal("orphan.*"), 1)
+			assert.Contains(l.t, l.journal("orphan.*"), "1m0s detected [s]")
 		}, nil, "1 subscription is without a worker"},
 		"a lost run comes back": {func(l *timeline) {
 			l.beginsRun("a")

@@ -76,7 +76,7 @@ func TestAJobsRunHasItsResult(t *testing.T) {
 			subscription := s.get("/v1/groups/default/subscriptions/" + job)
 			assert.Equal(t, c.state, subscription["state"], job)
 			assert.Regexp(t, c.cause, subscription["cause"], job)
-			assert.Regexp(t, "host +"+result, s.prints("workload", "history", "default", job), job)
+			assert.Regexp(t, "host - "+result, s.prints("workload", "history", "default", job), job)
 		}
 	}
 	assert.Empty(t, s.events("orphan.*"))
@@ -96,9 +96,10 @@ func TestJobsThatOverlapUnderOneIDKeepTheirOwnResults(t *testing.T) {
 	wrap(t, s.url, "host", "true", "--subscriptions", "short", "--next-run-within", "1h").awaitExit()
 	eventually(t, "both are known", func() bool { return s.get("/v1/groups/default/subscriptions")["total"] == 2.0 })
 	assert.Equal(t, []any{"served", "idle"}, []any{state("long"), state("short")})
-	long.signal(syscall.SIGKILL)
-	eventually(t, "the loss is noticed", func() bool { return state("long") == "failing" })
-	assert.Equal(t, "idle", state("short"))
+	s.prints("drain", "host")
+	long.signal(syscall.SIGTERM)
+	long.awaitExit()
+	assert.Equal(t, []any{"failing", "idle"}, []any{state("long"), state("short")})
 	assert.Zero(t, s.get("/v1/peers")["total"])
 }
 
