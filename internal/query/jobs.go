@@ -34,9 +34,9 @@ func (rd *Reader) describeJob(v *state.State, job *state.Job) *Job {
 // Jobs returns one page of a group's jobs. Those with trouble come first.
 func (rd *Reader) Jobs(group string, p model.Page) (model.List[Job], error) {
 	v := rd.view()
+	troubled, others := v.Jobs.WithTrouble(group, true), v.Jobs.WithTrouble(group, false)
 	list := listing[*state.Job, Job]{
-		kind: "j",
-		of:   state.Union(v.Jobs.WithTrouble(group, true).WithRank("0"), v.Jobs.WithTrouble(group, false).WithRank("1")),
+		kind: "j", of: state.Union(troubled.WithRank("0"), others.WithRank("1")),
 		show: func(job *state.Job) Job { return *rd.describeJob(v, job) },
 	}
 	return list.page(p)
@@ -56,7 +56,8 @@ func (rd *Reader) JobRuns(job *Job) (runs []JobRun) {
 
 func explainJob(d *state.Draft, job *state.Job) Explanation {
 	e := Explanation{
-		Summary: "The job " + peers.DescribeJob(job, d.Now) + ". Its scheduler starts its runs, so coordsvc moves nothing.",
+		Summary: "The job " + peers.DescribeJob(job, d.Now) +
+			". Its scheduler starts its runs, so coordsvc moves nothing.",
 	}
 	if due := peers.JobTroubleDue(&d.State, job); !due.IsZero() && !d.Outages.Get(job.Name()).Raised() {
 		e.Next = append(e.Next, Step{What: "An alarm is raised.", At: model.Later(due, d.QuietUntil)})

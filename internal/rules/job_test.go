@@ -55,8 +55,8 @@ func (l *timeline) interrupts(id string, during func()) {
 // reportsLate delivers the result of a run of one second, which an outage has delayed.
 func (l *timeline) reportsLate(id string, intent model.Intent, ago time.Duration) {
 	l.announce(&model.Shutdown{
-		Group: model.DefaultGroup, InstanceID: id, Incarnation: id, Intent: intent, Finished: true, HasDrainTimeout: true,
-		Subscriptions: []string{"s"}, HasSubscriptions: true, NextRunWithin: jobPeriod,
+		Group: model.DefaultGroup, InstanceID: id, Incarnation: id, Intent: intent, Finished: true,
+		HasDrainTimeout: true, Subscriptions: []string{"s"}, HasSubscriptions: true, NextRunWithin: jobPeriod,
 		BeganAgo: ago + time.Second, StoppedAgo: ago,
 	})
 	l.passes(time.Second)

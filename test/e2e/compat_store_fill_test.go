@@ -5,6 +5,7 @@ package e2e
 import (
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 
 	"github.com/stretchr/testify/assert"
@@ -190,7 +191,18 @@ func contents(s *service, writer program.Release) map[string][]object {
 		}
 		require.NotEmpty(s.t, all[list], list)
 	}
-	return all
+	return withoutJobRuns(all)
+}
+
+// withoutJobRuns leaves out the runs that format 8 has listed as workers and orphans. Their jobs have their results.
+func withoutJobRuns(lists map[string][]object) map[string][]object {
+	for _, list := range []string{"peers", "orphans"} {
+		lists[list] = slices.DeleteFunc(lists[list], func(item object) bool {
+			id, _, _ := strings.Cut(fmt.Sprint(item["instance_id"]), "#")
+			return id == "cron"
+		})
+	}
+	return lists
 }
 
 // only returns the named fields of an item, which must have them all.

@@ -289,6 +289,8 @@ func continueAlarmedWork(s *service) {
 	eventually(s.t, "the alert is resolved", func() bool { return slices.Contains(p.got("resolve"), key) })
 
 	require.Equal(s.t, []string{"subscription.orphaned"}, openAlarms(s, "failed-job"))
+	assert.Contains(s.t, s.prints("workload", "history", "failed-job", "backup"), "cron - failed")
+	assert.Contains(s.t, s.prints("workload", "history", "idle-job", "backup"), "cron - succeeded")
 	runJob(s, "failed-job", "2", "graceful")
 	eventually(s.t, "the job's alarm has ended", func() bool { return openAlarms(s, "failed-job") == nil })
 

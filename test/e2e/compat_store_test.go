@@ -82,7 +82,7 @@ func TestCompatReleasedStore(t *testing.T) {
 			program.EachSince(t, kind.since, func(t *testing.T, release program.Release) {
 				store, want := kind.recorded(t, release), readJSON[storeContents](t, kind.contentsFile(t, release))
 				s := store.serve(t, binary)
-				require.Equal(t, want.Lists, contents(s, release))
+				require.Equal(t, withoutJobRuns(want.Lists), contents(s, release))
 				assert.Greater(t, epochOf(s), want.Epoch)
 				continueAll(s, release)
 				reopen(s, store, binary, release)

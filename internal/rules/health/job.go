@@ -69,6 +69,7 @@ func (t *Problem) describeJobs(s *state.State, now time.Time, some []*state.Outa
 		t.Advice += " If the job is no longer needed, remove it from the workload's subscriptions, and then run " +
 			shellCommand("workload remove", group, job.Subscription) + "."
 	default:
-		t.Advice += " If the job is no longer needed, run " + shellCommand("workload remove", group, job.Subscription) + "."
+		t.Advice += " If the job is no longer needed, run " +
+			shellCommand("workload remove", group, job.Subscription) + "."
 	}
 }

@@ -151,6 +151,10 @@ func withoutRetired(key string, record any) any {
 		remove(record, strings.Split(path, "."))
 	}
 	unwrapAlarmKeys(record)
+	if fields, is := record.(map[string]any); is && parts[1] == "job" && fields["last"] != nil { // it moves to runs
+		fields["runs"] = []any{fields["last"]}
+		delete(fields, "last")
+	}
 	if fields, is := record.(map[string]any); is && fields["losses"] != nil { // they move to bad_runs
 		if fields["bad_runs"] == nil {
 			fields["bad_runs"] = fields["losses"]
