@@ -1719,8 +1719,10 @@ type JobRun struct {
 
 	// DurationSeconds For a lost run, until its last heartbeat, and for an interrupted one, until its signal. It is 0 if it is unknown.
 	DurationSeconds float64 `json:"duration_seconds"`
-	ExitCode        *int    `json:"exit_code,omitempty"`
-	InstanceID      string  `json:"instance_id"`
+
+	// ExitCode Absent if the run has reported none.
+	ExitCode   *int   `json:"exit_code,omitempty"`
+	InstanceID string `json:"instance_id"`
 
 	// Result `succeeded`, `failed`, `interrupted` or `lost`. More may be added.
 	Result string `json:"result"`

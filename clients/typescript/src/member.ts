@@ -344,7 +344,7 @@ export abstract class Member {
         stopped_seconds_ago: clock() - this.leavingSince,
       };
       void this.service
-        .call("/v1/shutdowns", { ...this.#who, ...body, ...(run || {}) }, { timeout, signal: this.#ended.signal })
+        .call("/v1/shutdowns", { ...this.#who, ...body, ...run }, { timeout, signal: this.#ended.signal })
         .then(
           () => finished && this.#ended.abort(),
           (error: Error) => {

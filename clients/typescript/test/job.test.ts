@@ -12,7 +12,7 @@ describe("job", () => {
       job("backup", options, () => Promise.reject(new Error("disk full"))),
       /disk full/,
     );
-    assert.match(await condition(), /without a worker/);
+    assert.match(await condition(), /in trouble/);
     assert.equal(await job("backup", options, () => 7), 7);
     assert.match(await condition(), /idle/);
   });
@@ -21,7 +21,7 @@ describe("job", () => {
     const service = await serve(t);
     const network = await service.network();
     await job("backup", { url: network.url, nextRunWithin: 3600, logger: recorder() }, async () => {
-      await eventually(async () => (await service.call("/v1/peers")).total);
+      await eventually(async () => (await service.call("/v1/subscriptions")).total);
       network.requests = false;
       setTimeout(() => (network.requests = true), 1500);
     });

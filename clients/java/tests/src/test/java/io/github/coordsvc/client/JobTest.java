@@ -29,7 +29,7 @@ class JobTest {
   void succeedsOnlyIfItsWorkDoes() throws Exception {
     Job backup = group.job("backup", HOURLY);
     assertThrows(IOException.class, () -> backup.run(JobTest::fillDisk));
-    assertTrue(health().contains("is without a worker"));
+    assertTrue(health().contains("is in trouble"));
     backup.run(() -> {});
     assertTrue(health().contains("is idle until the next run"));
   }
