@@ -27,7 +27,7 @@ def test_job_succeeds_only_if_its_block_does(service, python, work, result):
 
 def test_job_repeats_its_result_through_an_outage(service, network):
     with coordsvc.job("backup", next_run_within=3600, url=network.url):
-        eventually(lambda: service.call("/v1/subscriptions")["total"] == 1)
+        eventually(lambda: service.call("/v1/groups")["total"] == 1)
         network.requests = False
         threading.Timer(1.5, setattr, (network, "requests", True)).start()
     assert "idle" in condition(service)

@@ -21,7 +21,7 @@ describe("job", () => {
     const service = await serve(t);
     const network = await service.network();
     await job("backup", { url: network.url, nextRunWithin: 3600, logger: recorder() }, async () => {
-      await eventually(async () => (await service.call("/v1/subscriptions")).total);
+      await eventually(async () => (await service.call("/v1/groups")).total);
       network.requests = false;
       setTimeout(() => (network.requests = true), 1500);
     });
