@@ -40,7 +40,8 @@ func TestTheFirstCallsSucceedAsTheyStandWithATokenAndBelowAPath(t *testing.T) {
 	b.try("createWebhook", "201") // last, so that the example's address gets no call
 
 	b.do(chromedp.SendKeys(chromedp.CSS(".operation-filter-input"), "dismiss"))
-	b.until(`[...document.querySelectorAll(".opblock")].map(e => e.id).join() === "operations-orphans-dismissOrphan"`)
+	b.until(`[...document.querySelectorAll(".opblock")].map(e => e.id).sort().join() === ` +
+		`"operations-orphans-dismissOrphan,operations-orphans-dismissOutage"`)
 	assert.Empty(t, eval[[]string](b,
 		`performance.getEntriesByType("resource").map(e => e.name).filter(url => !url.startsWith(`+quoted(s.url("/"))+`))`))
 }
