@@ -84,6 +84,8 @@ tags:
     description: Ordered events, as pages or as a stream.
   - name: audit
     description: The changes that operators and admins made.
+  - name: incidents
+    description: The occasions on which a group needed a person.
   - name: silences
     description: Periods without webhook deliveries, for planned maintenance.
   - name: operations
@@ -2929,6 +2931,161 @@ paths:
         '429': {$ref: '#/components/responses/Limited'}
         '500': {$ref: '#/components/responses/Internal'}
         '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/incidents:
+    get:
+      tags: [incidents]
+      operationId: listIncidents
+      x-coordsvc-scopes: [viewer]
+      x-coordsvc-binding: {covers: group, group: query.group, narrows: true}
+      summary: List incidents
+      description: |
+        The open incidents come first and the ended ones follow, each newest first. An incident is kept for 400 days
+        after its end, unless its group has over 1,000 or all groups have over 10,000.
+      parameters:
+        - {$ref: '#/components/parameters/GroupFilter'}
+        - name: open
+          in: query
+          description: If true, only open incidents. If false, only those that have ended.
+          schema: {type: boolean}
+        - name: since
+          in: query
+          description: Only incidents that had not ended before this time, in the form of RFC 3339.
+          schema: {type: string}
+          example: '2026-07-27T12:00:00Z'
+        - name: until
+          in: query
+          description: Only incidents that began before this time.
+          schema: {type: string}
+          example: '2026-07-28T12:00:00Z'
+        - {$ref: '#/components/parameters/Limit'}
+        - {$ref: '#/components/parameters/Cursor'}
+      responses:
+        '200':
+          description: A page of incidents.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/IncidentList'}
+              examples:
+                none:
+                  value: {items: [], next_cursor: null, total: 0}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '422': {$ref: '#/components/responses/Invalid'}
+        '429': {$ref: '#/components/responses/Limited'}
+        '500': {$ref: '#/components/responses/Internal'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/incidents/{id}:
+    parameters:
+      - {$ref: '#/components/parameters/IDPath'}
+    get:
+      tags: [incidents]
+      operationId: getIncident
+      x-coordsvc-scopes: [viewer]
+      x-coordsvc-binding: {covers: group, record: incident}
+      summary: Get an incident
+      responses:
+        '200':
+          description: The incident.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Incident'}
+              examples:
+                acknowledged:
+                  value:
+                    id: inc_4n0q7c2m9hvd
+                    group: orders
+                    state: open
+                    summary: 1 subscription is without a worker
+                    cause: worker-3 went stale 45 s ago, and no worker has taken over
+                    error: null
+                    outcome: null
+                    stopped_at: '2026-07-27T12:00:15Z'
+                    opened_at: '2026-07-27T12:00:45Z'
+                    ended_at: null
+                    duration_seconds: 120
+                    alarms: [subscription.orphaned]
+                    subscriptions: [order-projection]
+                    subscription_count: 1
+                    acknowledgement: {at: '2026-07-27T12:02:15Z', by: ann, note: restarting the node}
+                    findings:
+                      - at: '2026-07-27T12:00:45Z'
+                        type: subscription.orphaned
+                        summary: 1 subscription is without a worker
+                        cause: worker-3 went stale 45 s earlier, and no worker has taken over
+                    messages:
+                      - {at: '2026-07-27T12:00:45Z', kind: alarm, result: delivered, repeats: 0, format: pagerduty, webhook_id: null, webhook_name: null}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '429': {$ref: '#/components/responses/Limited'}
+        '500': {$ref: '#/components/responses/Internal'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/incidents/{id}/ack:
+    parameters:
+      - {$ref: '#/components/parameters/IDPath'}
+    post:
+      tags: [incidents]
+      operationId: acknowledgeIncident
+      x-coordsvc-scopes: [operator]
+      x-coordsvc-binding: {covers: group, record: incident}
+      x-coordsvc-audit: incident.acknowledge
+      summary: Acknowledge an incident
+      description: |
+        This tells the chats who is working on the incident, acknowledges its alert at PagerDuty, and stops its reminders.
+        The incident stays open. Another caller or another note replaces the acknowledgement. If the incident has ended,
+        the request gets 409 `ended`.
+      requestBody:
+        required: false
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/AcknowledgeRequest'}
+            examples:
+              note:
+                value: {note: restarting the node}
+      responses:
+        '200':
+          description: The acknowledged incident.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Incident'}
+              examples:
+                acknowledged:
+                  value:
+                    id: inc_4n0q7c2m9hvd
+                    group: orders
+                    state: open
+                    summary: 1 subscription is without a worker
+                    cause: worker-3 went stale 45 s ago, and no worker has taken over
+                    error: null
+                    outcome: null
+                    stopped_at: '2026-07-27T12:00:15Z'
+                    opened_at: '2026-07-27T12:00:45Z'
+                    ended_at: null
+                    duration_seconds: 120
+                    alarms: [subscription.orphaned]
+                    subscriptions: [order-projection]
+                    subscription_count: 1
+                    acknowledgement: {at: '2026-07-27T12:02:15Z', by: ann, note: restarting the node}
+                    findings:
+                      - at: '2026-07-27T12:00:45Z'
+                        type: subscription.orphaned
+                        summary: 1 subscription is without a worker
+                        cause: worker-3 went stale 45 s earlier, and no worker has taken over
+                    messages:
+                      - {at: '2026-07-27T12:00:45Z', kind: alarm, result: delivered, repeats: 0, format: pagerduty, webhook_id: null, webhook_name: null}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        '415': {$ref: '#/components/responses/UnsupportedMediaType'}
+        '422': {$ref: '#/components/responses/Invalid'}
+        '429': {$ref: '#/components/responses/Limited'}
+        '500': {$ref: '#/components/responses/Internal'}
+        '503': {$ref: '#/components/responses/Unavailable'}
   /v1/silences:
     post:
       tags: [silences]
@@ -3379,6 +3536,11 @@ paths:
           in: query
           description: If true, each group has its `rollouts`.
           schema: {type: boolean}
+        - name: reliability_days
+          in: query
+          description: If given, each group has its `reliability` on so many days in UTC, including today.
+          schema: {type: integer, minimum: 1, maximum: 90}
+          example: 30
         - {$ref: '#/components/parameters/Limit'}
         - {$ref: '#/components/parameters/Cursor'}
       responses:
@@ -6423,6 +6585,106 @@ components:
           x-go-type: '*Claim'
           x-go-type-skip-optional-pointer: true
           anyOf: [{$ref: '#/components/schemas/Claim'}, {type: object, nullable: true, enum: [null]}]
+    Incident:
+      type: object
+      description: One occasion on which a group needed a person.
+      required:
+        [id, group, state, summary, cause, error, outcome, stopped_at, opened_at, ended_at, duration_seconds, alarms,
+         subscriptions, subscription_count, findings, messages]
+      properties:
+        id: {type: string, description: 'The id, which the events of its alarms have as `incident`.'}
+        group: {type: string, nullable: true, description: 'The group, or null if the incident is about coordsvc itself.'}
+        state: {type: string, description: '`open`, `resolved` if all its work ran again at the end, or else `ended`.'}
+        summary: {type: string, description: 'What is wrong now. After the end, what was wrong first.'}
+        cause: {type: string, nullable: true, description: 'The cause of what `summary` says.'}
+        error: {type: string, nullable: true, description: 'The first error that a worker has reported.'}
+        outcome: {type: string, nullable: true, description: 'How it has ended, in words. It is null until then.'}
+        stopped_at: {type: string, format: date-time, description: 'When the trouble began.'}
+        opened_at: {type: string, format: date-time, description: 'When its first alarm was raised.'}
+        ended_at: {type: string, format: date-time, nullable: true, description: 'When it ended, or null.'}
+        duration_seconds: {type: number, format: double, description: 'The time from `stopped_at` until the end, or until now.'}
+        alarms:
+          type: array
+          description: The types of the events that have raised its alarms.
+          items: {type: string}
+        subscriptions:
+          type: array
+          description: Its first 20 subscriptions.
+          items: {type: string}
+        subscription_count: {type: integer, minimum: 0, description: 'How many subscriptions it has had.'}
+        rollout: {$ref: '#/components/schemas/IncidentRollout'}
+        acknowledgement: {$ref: '#/components/schemas/Acknowledgement'}
+        findings:
+          type: array
+          description: What was wrong each time that it gained alarms, the oldest first. At most ten are kept.
+          items: {$ref: '#/components/schemas/IncidentFinding'}
+        messages:
+          type: array
+          description: The calls to chats and pagers, the oldest first.
+          items: {$ref: '#/components/schemas/IncidentMessage'}
+    IncidentRollout:
+      type: object
+      description: The rollout that was under way when the incident began, or had ended within the hour before.
+      required: [version, began_at]
+      properties:
+        version: {type: string, nullable: true, description: 'Its new version.'}
+        began_at: {type: string, format: date-time, description: 'When it began.'}
+    IncidentFinding:
+      type: object
+      required: [at, type, summary, cause]
+      properties:
+        at: {type: string, format: date-time, description: 'When the alarms were raised.'}
+        type: {type: string, description: 'The type of their event.'}
+        summary: {type: string, description: 'What was wrong.'}
+        cause: {type: string, nullable: true, description: 'Its cause.'}
+    IncidentMessage:
+      type: object
+      required: [at, kind, result, repeats, format, webhook_id, webhook_name]
+      properties:
+        at: {type: string, format: date-time, description: 'When the call ended.'}
+        kind: {type: string, description: '`alarm`, `update`, `reminder`, `acknowledgement` or `end`.'}
+        result: {type: string, description: '`delivered`, `failed`, or `silenced` if a silence has prevented all calls.'}
+        repeats: {type: integer, minimum: 0, description: 'How many later calls were the same, and are not listed.'}
+        format: {type: string, nullable: true, description: 'The format of the webhook, such as `pagerduty`.'}
+        webhook_id: {type: string, nullable: true, description: 'The webhook. A team sees only its own.'}
+        webhook_name: {type: string, nullable: true, description: 'Its name, if it has one and the caller may see it.'}
+    Acknowledgement:
+      type: object
+      description: Who is working on an incident.
+      required: [at, by, note]
+      properties:
+        at: {type: string, format: date-time, description: 'When the incident was acknowledged.'}
+        by: {type: string, nullable: true, description: 'The name of the token or the person, if the service has tokens.'}
+        note: {type: string, nullable: true, description: 'What they have said.'}
+    AcknowledgeRequest:
+      type: object
+      properties:
+        note: {type: string, nullable: true, maxLength: 1024, description: 'What you are doing, for the chats and the record.'}
+    IncidentList:
+      type: object
+      required: [items, next_cursor, total]
+      properties:
+        items:
+          type: array
+          description: The incidents of this page.
+          items: {$ref: '#/components/schemas/Incident'}
+        next_cursor: {type: string, nullable: true, description: 'Pass it as `cursor` for the next page; null on the last.'}
+        total: {type: integer, minimum: 0, description: 'How many incidents the filters match.'}
+    Reliability:
+      type: object
+      description: How reliable a group was. A group has it only if the request had `reliability_days`.
+      required: [since, incidents, median_duration_seconds, measured_incidents, outage_seconds, share_without_outage]
+      properties:
+        since: {type: string, format: date-time, description: 'When the period begins. That is later than asked for if the group is younger.'}
+        incidents: {type: integer, minimum: 0, description: 'How many incidents have opened in the period.'}
+        median_duration_seconds: {type: number, format: double, nullable: true, description: 'The median duration of the measured incidents.'}
+        measured_incidents: {type: integer, minimum: 0, description: 'How many of the incidents have ended, and are still stored.'}
+        outage_seconds: {type: number, format: double, description: 'The outages of all its subscriptions, added up.'}
+        share_without_outage:
+          type: number
+          format: double
+          nullable: true
+          description: The share of its subscriptions' time without an outage, from 0 to 1. It is null if nothing had to run.
     DismissRequest:
       type: object
       properties:
@@ -6842,6 +7104,7 @@ components:
             stale together. Otherwise null.
         shared_subscriptions: {type: boolean, description: 'Whether several workers may report one subscription without a conflict.'}
         health: {$ref: '#/components/schemas/GroupHealth'}
+        reliability: {$ref: '#/components/schemas/Reliability'}
         subscriptions: {$ref: '#/components/schemas/WorkloadCounts'}
         can_lose: {type: integer, minimum: 0, description: 'How many workers the group can lose, as in a workload''s `capacity`.'}
     Part:
@@ -7029,6 +7292,7 @@ components:
         swings: {type: integer, minimum: 0, description: 'The number of recoveries from staleness, in `peer.flapping`.'}
         identity: {type: string, description: 'In `leader.changed`.'}
         previous_identity: {type: string, description: 'The previous leader, in `leader.changed`.'}
+        incident: {type: string, description: 'The id of the incident, in an event that raises or ends an alarm.'}
         by: {type: string, description: 'The name of the operator''s or admin''s token whose request emitted the event.'}
         lost_since: {type: string, format: date-time, description: 'Changes after this time are lost, in `store.rolled_back`.'}
         last_kept: {type: integer, format: int64, minimum: 0, description: 'The newest entry that is left, in `store.rolled_back`.'}

@@ -61,6 +61,7 @@ func (g *guarded) about(group, instance string, boss []string) target {
 	on.ids["/v1/silences"] = made(http.StatusCreated, http.MethodPost, "/v1/silences", fields{
 		"group": group, "reason": "a test", "duration_seconds": 600,
 	})
+	on.ids["/v1/incidents"] = g.openIncident(group, boss...)
 	return on
 }
 

@@ -42,6 +42,9 @@ func (a *API) subjectOf(b *contract.Binding, request any) (subject, error) {
 	case "plan":
 		p, err := a.reader.PlanByID(id)
 		return subject{group: p.Group}, err
+	case "incident":
+		r, err := a.reader.Incident(id)
+		return subject{group: r.Group}, err
 	case "silence":
 		s, err := a.opts.Webhooks.Silence(id)
 		return subject{group: s.Group}, err

@@ -36,6 +36,9 @@ func (h *handlers) GetSummary(
 func (h *handlers) ListGroups(
 	ctx context.Context, r apigen.ListGroupsRequestObject,
 ) (apigen.ListGroupsResponseObject, error) {
+	if err := checkReliabilityDays(r.Params.ReliabilityDays); err != nil {
+		return nil, err
+	}
 	list, err := h.readerOf(ctx).Groups(query.GroupQuery{
 		Group: wire.Value(r.Params.Group), Page: page(r.Params.Limit, r.Params.Cursor),
 	})
@@ -44,6 +47,9 @@ func (h *handlers) ListGroups(
 		if wire.Value(r.Params.WithRollouts) {
 			records, _ := h.reader.Rollouts(g.Group) // a group that has just ended has none
 			out.Rollouts = new(mapSlice(records, rolloutRecord))
+		}
+		if days := r.Params.ReliabilityDays; days != nil {
+			out.Reliability = reliability(new(h.reader.Reliability(g.Group, *days)))
 		}
 		return out
 	})

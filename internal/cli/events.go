@@ -42,7 +42,7 @@ func eventsCommand(s *streams) *cobra.Command {
 	cmd.Flags().StringVar(&since, "since", "", "only events of the last 2h, or since a time in RFC 3339")
 	cmd.Flags().IntVar(&limit, "limit", limit, "how many past events to print; with --since, the default is all")
 	return client.listByGroup(cmd, func(ctx context.Context, groups []string) error {
-		from, err := sinceTime(since)
+		from, err := timeFlag("--since", since)
 		if err != nil {
 			return err
 		}
@@ -95,13 +95,15 @@ func (s *streams) warnOfUnknownTypes(patterns []string) {
 	}
 }
 
-func sinceTime(text string) (string, error) {
+// timeFlag reads a flag that is an age or a time, and returns the time in the form of RFC 3339, or "".
+func timeFlag(flag, text string) (string, error) {
 	text = strings.TrimSpace(text)
 	if ago, err := parse.Length(text); err == nil {
 		return time.Now().Add(-ago).UTC().Format(time.RFC3339), nil
 	}
 	if _, err := time.Parse(time.RFC3339, text); err != nil && text != "" {
-		return "", usageError("--since: %q is neither a duration such as 2h, nor a time such as 2026-07-27T22:00:00Z", text)
+		return "", usageError("%s: %q is neither a duration such as 2h, nor a time such as 2026-07-27T22:00:00Z",
+			flag, text)
 	}
 	return text, nil
 }

@@ -53,7 +53,11 @@ func groupsCommand(s *streams) *cobra.Command {
 		Use: "groups", Short: "List the groups, with their health and how much of their work runs",
 		SuggestFor: []string{"list", "ls", "workloads"},
 	}
+	since := cmd.Flags().String("since", "", "show how reliable each group was in the last 30d, or up to 90d")
 	return client.listByGroup(cmd, func(ctx context.Context, groups []string) error {
+		if strings.TrimSpace(*since) != "" {
+			return printReliability(ctx, client, groups, *since)
+		}
 		all, err := fetchGroups(ctx, client, groups)
 		if err != nil {
 			return err
@@ -72,7 +76,7 @@ type groupAlarm struct {
 func alarmsCommand(s *streams) *cobra.Command {
 	client := &clientFlags{streams: s}
 	cmd := &cobra.Command{
-		Use: "alarms", Short: "List the open alarms, with their causes", SuggestFor: []string{"alerts", "incidents"},
+		Use: "alarms", Short: "List the open alarms, with their causes", SuggestFor: []string{"alerts"},
 		Long: `List the open alarms and their causes, including silenced alarms. Without a group, also list the
 alarms about coordsvc itself, such as a broken webhook.`,
 	}
@@ -144,6 +148,8 @@ func rolloutsCommand(s *streams) *cobra.Command {
 	})
 }
 
+var errOlderService = errors.New("the service is older than this command; upgrade the service first")
+
 func fetchRollouts(ctx context.Context, client *clientFlags, names []string) ([]groupRollout, error) {
 	groups, err := getAllOf[rest.GroupSummary](ctx, client, "/v1/groups", url.Values{"with_rollouts": {"true"}}, names)
 	if err != nil {
@@ -154,7 +160,7 @@ func fetchRollouts(ctx context.Context, client *clientFlags, names []string) ([]
 	for i := range groups {
 		g := &groups[i].value
 		if g.Rollouts == nil {
-			return nil, errors.New("the service is older than this command; upgrade the service first")
+			return nil, errOlderService
 		}
 		for _, r := range *g.Rollouts {
 			all = append(all, groupRollout{g.Group, r})

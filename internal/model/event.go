@@ -129,6 +129,8 @@ type EventData struct {
 	Epoch uint64 `json:"epoch"`
 	// By names the token of the operator or admin whose request emitted the event.
 	By string `json:"by,omitempty"`
+	// Incident is the id of the incident, in an event that raises or ends an alarm.
+	Incident string `json:"incident,omitempty"`
 
 	Status         Status `json:"status,omitempty"`
 	PreviousStatus Status `json:"previous_status,omitempty"`

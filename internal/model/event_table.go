@@ -1,6 +1,9 @@
 package model
 
-import "slices"
+import (
+	"cmp"
+	"slices"
+)
 
 // EventSpec is one row of the table of events. The JSON Schema, the reference, the dashboard and the alarms all read
 // that table.
@@ -31,7 +34,7 @@ type AlarmSpec struct {
 	Cause string
 	// Advice is the next step, unless the cause suggests a better one. {group} stands for the group in a command.
 	Advice string
-	// Resolved is the text of the message that announces the alarm's end.
+	// Resolved says that an incident's alarms of this kind have ended well.
 	Resolved string
 
 	// The remaining fields are for alarms of the service, which only an admin of all groups sees unless TeamsSee is
@@ -44,6 +47,13 @@ type AlarmSpec struct {
 	// FailsCheck is the finding with which `status --check` fails, or "".
 	FailsCheck string
 }
+
+// IsAboutService reports whether the alarm is about coordsvc itself. Such an alarm has no group, unless it is about a
+// team's webhook.
+func (a *AlarmSpec) IsAboutService() bool { return a.Noun == "" }
+
+// Alarm returns the alarm that a type of event raises. For a type that only a newer release knows, it is empty.
+func (t EventType) Alarm() *AlarmSpec { return cmp.Or(t.Spec().Alarm, &AlarmSpec{}) }
 
 // Banner is a warning above a page. Link is the text of a link to Path, or "".
 type Banner struct{ Title, Text, Link, Path string }

@@ -58,7 +58,7 @@ func serviceEvents() []EventSpec {
 			Meaning: "etcd or Redis uses 70% of its limit, or the embedded store's disk is nearly full. " +
 				"`reason` has the size and the remedy.",
 			Action: "Follow the runbook of `CoordsvcStoreFilling`.",
-			Keys:   "epoch reason",
+			Keys:   "epoch reason (incident)",
 			Alarm: &AlarmSpec{
 				Ended: EventStoreFillingEnded, Rank: 100,
 				State:      "The store of coordsvc is filling up. When it is full, no work moves.",
@@ -70,7 +70,7 @@ func serviceEvents() []EventSpec {
 			Type: EventStoreFillingEnded, Tone: ToneGood, Sentence: "The store has room again.",
 			Meaning: "The store has room again.",
 			Action:  "Close the alert.",
-			Keys:    "epoch",
+			Keys:    "epoch (incident)",
 		},
 		{
 			Type: EventBusUnavailable, Tone: ToneAlarm,
@@ -78,7 +78,7 @@ func serviceEvents() []EventSpec {
 			Meaning: "The message bus has been down for 30 seconds, and crash detection is suspended until it " +
 				"returns. `reason` has the cause.",
 			Action: "Follow the runbook of `CoordsvcCrashDetectionSuspended`.",
-			Keys:   "epoch reason",
+			Keys:   "epoch reason (incident)",
 			Alarm: &AlarmSpec{
 				Ended: EventBusUnavailableEnded, Rank: 110,
 				State: "The message bus is unavailable, so coordsvc notices no crashes of the workers that use " +
@@ -92,14 +92,14 @@ func serviceEvents() []EventSpec {
 			Type: EventBusUnavailableEnded, Tone: ToneGood, Sentence: "The bus is available again.",
 			Meaning: "The bus has been back for 15 seconds.",
 			Action:  "Close the alert.",
-			Keys:    "epoch",
+			Keys:    "epoch (incident)",
 		},
 		{
 			Type: EventDetectionSuspended, Tone: ToneAlarm, Sentence: "Alarm: crash detection is suspended.",
 			Meaning: "Crash detection has been suspended for a minute, for a cause other than " +
 				"`bus.unavailable`. `reason` has the cause and its remedy.",
 			Action: "Follow the runbook of `CoordsvcCrashesGoUnnoticed`.",
-			Keys:   "epoch reason",
+			Keys:   "epoch reason (incident)",
 			Alarm: &AlarmSpec{
 				Ended: EventDetectionSuspendedEnded, Rank: 120,
 				State: "Crash detection has been suspended for over a minute, so workers may be down without an " +
@@ -115,7 +115,7 @@ func serviceEvents() []EventSpec {
 			Type: EventDetectionSuspendedEnded, Tone: ToneGood, Sentence: "Crash detection works again.",
 			Meaning: "Crash detection works again.",
 			Action:  "Close the alert.",
-			Keys:    "epoch",
+			Keys:    "epoch (incident)",
 		},
 		{
 			Type: EventWebhookBroken, Tone: ToneAlarm, Sentence: "Alarm: a webhook for people is broken.",
@@ -123,7 +123,7 @@ func serviceEvents() []EventSpec {
 				"two minutes. Or a team's webhook has a refused address, or has outlasted the team's " +
 				"access. For a team's webhook, `group` is its first group.",
 			Action: "Follow the runbook of `CoordsvcWebhookBroken`.",
-			Keys:   "epoch webhook_id reason",
+			Keys:   "epoch webhook_id reason (incident)",
 			Alarm: &AlarmSpec{
 				Ended: EventWebhookBrokenEnded, Rank: 130,
 				State:    "A webhook is broken, so the people behind it get no alarms.",
@@ -135,7 +135,7 @@ func serviceEvents() []EventSpec {
 			Type: EventWebhookBrokenEnded, Tone: ToneGood, Sentence: "A webhook is no longer broken.",
 			Meaning: "The webhook has accepted a call, or a person has enabled, disabled or removed it.",
 			Action:  "Close the alert.",
-			Keys:    "epoch webhook_id",
+			Keys:    "epoch webhook_id (incident)",
 		},
 		{
 			Type: EventWebhookDisabled, Tone: ToneAttention, Sentence: "The webhook {url} was disabled.",

@@ -7,12 +7,12 @@ func subscriptionEvents() []EventSpec {
 			Type: EventSubscriptionConflict, Tone: ToneAttention, Sentence: "Several workers reported {work}.",
 			Meaning: "Several healthy workers keep reporting one subscription.",
 			Action:  "Follow the runbook of `CoordsvcConflict`.",
-			Keys:    "group epoch subscription peers",
+			Keys:    "group epoch subscription peers (incident)",
 			Alarm: &AlarmSpec{
 				Ended: EventSubscriptionConflictResolved, Rank: 50,
 				Noun: NounSubscription, State: WordConflict,
 				Cause:    "several workers report the same work",
-				Resolved: "no subscription runs twice",
+				Resolved: "the work no longer runs twice",
 				Advice: "Stop one of the workers. If they are meant to share the work, as consumers of one queue " +
 					"do, run `coordsvc workload set {group} shared_subscriptions=true`.",
 			},
@@ -21,7 +21,7 @@ func subscriptionEvents() []EventSpec {
 			Type: EventSubscriptionConflictResolved, Tone: ToneGood, Sentence: "The conflict over {work} ended.",
 			Meaning: "The subscription is no longer reported by several healthy workers.",
 			Action:  "Check for work that was done twice.",
-			Keys:    "group epoch subscription (peers)",
+			Keys:    "group epoch subscription (peers) (incident)",
 		},
 		{
 			Type: EventSubscriptionUnserved, Tone: ToneAttention, Sentence: "Alarm: {work} did not run.",
@@ -30,21 +30,21 @@ func subscriptionEvents() []EventSpec {
 				"loop, or is a job in trouble. `instance_id` is its former owner, if a silence for that worker " +
 				"has delayed the event. `subscriptions` is empty if the crashing workers have none in common.",
 			Action: "Read `detail`, or look `reason` up in the runbook of `CoordsvcSubscriptionsUnserved`.",
-			Keys:   "group epoch subscriptions reason (instance_id) (detail) (crash_loop)",
+			Keys:   "group epoch subscriptions reason (instance_id) (detail) (crash_loop) (incident)",
 			Reasons: "no_worker no_room gathering starting stopping failed failing resting awaiting_return " +
 				"claimed",
 			Alarm: &AlarmSpec{
 				Ended: EventSubscriptionServed, Rank: 10,
 				Noun: NounSubscription, State: WordWithoutWorker,
-				Resolved: "no declared or placed subscription is without a worker",
+				Resolved: "the work runs again",
 				Advice:   "`coordsvc workload show {group}` gives the reason for each subscription.",
 			},
 		},
 		{
 			Type: EventSubscriptionServed, Tone: ToneGood, Sentence: "The alarm for {work} ended.",
 			Meaning: "The alarm has ended. `reason` is `served`, `paused` or `retired`.",
-			Action:  "Close the incident.",
-			Keys:    "group epoch subscriptions reason (instance_id)",
+			Action:  "Close the alert.",
+			Keys:    "group epoch subscriptions reason (instance_id) (incident)",
 			Reasons: "served paused retired",
 		},
 		{
@@ -54,11 +54,11 @@ func subscriptionEvents() []EventSpec {
 				"has been silent for too long, and `retry_postponed` if a failed step's retry is more " +
 				"than an hour away.",
 			Action: "Look for a failing message or a blocked handler.",
-			Keys:   "group epoch instance_id subscription position progress_at behind_seconds (reason)",
+			Keys:   "group epoch instance_id subscription position progress_at behind_seconds (reason) (incident)",
 			Alarm: &AlarmSpec{
 				Ended: EventSubscriptionStallEnded, Rank: 40,
 				Noun: NounSubscription, State: "stalled",
-				Resolved: "no subscription is stalled",
+				Resolved: "the work makes progress again",
 				Advice:   "Read the log of the worker that `coordsvc workload show {group}` names.",
 			},
 		},
@@ -67,7 +67,7 @@ func subscriptionEvents() []EventSpec {
 			Meaning: "The subscription is making progress again. The alarm also ends if the subscription is " +
 				"paused, removed or unserved. If it moves and stalls again, this alarm ends, and a new " +
 				"alarm names the new worker.",
-			Keys: "group epoch instance_id subscription",
+			Keys: "group epoch instance_id subscription (incident)",
 		},
 		{
 			Type: EventSubscriptionPaused, Tone: ToneNeutral, Sentence: "An operator paused {work}.",
@@ -89,19 +89,19 @@ func subscriptionEvents() []EventSpec {
 				"worker that had it when the alarm was raised. `subscriptions` is empty if the crashing workers " +
 				"have none in common.",
 			Action: "Start or repair a worker for them, or dismiss them.",
-			Keys:   "group epoch instance_id subscriptions (detail) (crash_loop)",
+			Keys:   "group epoch instance_id subscriptions (detail) (crash_loop) (incident)",
 			Alarm: &AlarmSpec{
 				Ended: EventSubscriptionOrphanedEnded, Rank: 20,
 				Noun: NounSubscription, State: WordWithoutWorker,
 				Cause:    "no worker has taken over",
-				Resolved: "no subscription is without a worker or in a crash loop",
+				Resolved: "the work runs again",
 			},
 		},
 		{
 			Type: EventSubscriptionOrphanedEnded, Tone: ToneGood, Sentence: "The alarm for {work} ended.",
 			Meaning: "All outages that `subscription.orphaned` has reported with this `instance_id` are over.",
-			Action:  "Close the incident.",
-			Keys:    "group epoch instance_id subscriptions",
+			Action:  "Close the alert.",
+			Keys:    "group epoch instance_id subscriptions (incident)",
 		},
 		{
 			Type: EventSubscriptionOverdue, Tone: ToneAttention,
@@ -109,12 +109,12 @@ func subscriptionEvents() []EventSpec {
 			Meaning: "A worker still reports work, although its drain deadline passed more than `alert_after` " +
 				"ago.",
 			Action: "End its process.",
-			Keys:   "group epoch instance_id (subscriptions)",
+			Keys:   "group epoch instance_id (subscriptions) (incident)",
 			Alarm: &AlarmSpec{
 				Ended: EventSubscriptionOverdueEnded, Rank: 90,
 				Noun: NounWorker, State: "overdue",
 				Cause:    "work is still in flight after the drain's deadline",
-				Resolved: "no worker is overdue",
+				Resolved: "the overdue work has ended",
 				Advice: "Kill that process, or let it finish. If its drains usually take this long, raise its " +
 					"drain_timeout_seconds.",
 			},
@@ -122,20 +122,20 @@ func subscriptionEvents() []EventSpec {
 		{
 			Type: EventSubscriptionOverdueEnded, Tone: ToneGood, Sentence: "{worker} is no longer overdue.",
 			Meaning: "The overdue worker has ended, or is healthy again.",
-			Action:  "Close the incident.",
-			Keys:    "group epoch instance_id (subscriptions)",
+			Action:  "Close the alert.",
+			Keys:    "group epoch instance_id (subscriptions) (incident)",
 		},
 		{
 			Type: EventSubscriptionStuck, Tone: ToneAttention, Sentence: "Alarm: {worker} was stuck with {work}.",
 			Meaning: "A worker is stuck. This alarm follows `peer.stuck`, and lists the worker's " +
 				"subscriptions.",
 			Action: "Follow the runbook of `CoordsvcPeersStuck`.",
-			Keys:   "group epoch instance_id (subscriptions)",
+			Keys:   "group epoch instance_id (subscriptions) (incident)",
 			Alarm: &AlarmSpec{
 				Ended: EventSubscriptionStuckEnded, Rank: 80,
 				Noun: NounWorker, State: "stuck",
 				Cause:    "work is in flight, and makes no progress",
-				Resolved: "no worker is stuck",
+				Resolved: "the work is no longer stuck",
 				Advice: "Read that worker's log, and restart it if it hangs. If its work may take this long, " +
 					"raise the limit, as in `coordsvc workload set {group} stuck_after=1h`.",
 			},
@@ -143,19 +143,19 @@ func subscriptionEvents() []EventSpec {
 		{
 			Type: EventSubscriptionStuckEnded, Tone: ToneGood, Sentence: "The alarm for {worker} ended.",
 			Meaning: "The worker is no longer stuck.",
-			Action:  "Close the incident.",
-			Keys:    "group epoch instance_id (subscriptions)",
+			Action:  "Close the alert.",
+			Keys:    "group epoch instance_id (subscriptions) (incident)",
 		},
 		{
 			Type: EventSubscriptionUnderstaffed, Tone: ToneAttention, Sentence: "Alarm: the group had too few workers.",
 			Meaning: "The group has had fewer healthy workers with work than its `min_workers` for " +
 				"`alert_after`. The event is repeated when another worker is lost.",
 			Action: "Start more workers, or lower `min_workers`.",
-			Keys:   "group epoch reason (peers)",
+			Keys:   "group epoch reason (peers) (incident)",
 			Alarm: &AlarmSpec{
 				Ended: EventSubscriptionUnderstaffedEnded, Rank: 25,
 				Noun: NounWorker, State: "missing",
-				Resolved: "no worker is missing",
+				Resolved: "the group has enough workers again",
 				Advice: "Start more workers, or find out why those that run report no work. If fewer are enough, " +
 					"lower min_workers in the workload.",
 			},
@@ -163,8 +163,8 @@ func subscriptionEvents() []EventSpec {
 		{
 			Type: EventSubscriptionUnderstaffedEnded, Tone: ToneGood, Sentence: "The group has enough workers again.",
 			Meaning: "The group has as many workers as its `min_workers` asks for.",
-			Action:  "Close the incident.",
-			Keys:    "group epoch (peers)",
+			Action:  "Close the alert.",
+			Keys:    "group epoch (peers) (incident)",
 		},
 		{
 			Type: EventRolloutFailing, Tone: ToneAttention, Sentence: "Alarm: {work} kept failing in the rollout.",
@@ -172,11 +172,11 @@ func subscriptionEvents() []EventSpec {
 				"subscriptions that fail on the new version. Watched workers that keep crashing raise " +
 				"`subscription.orphaned` instead, and `rollout.judged` reports the verdict for both kinds of work.",
 			Action: "Undo the rollout, or repair the cause. `coordsvc workload history` shows the error.",
-			Keys:   "group epoch subscriptions (version)",
+			Keys:   "group epoch subscriptions (version) (incident)",
 			Alarm: &AlarmSpec{
 				Ended: EventRolloutFailingEnded, Rank: 30,
 				Noun: "version", State: "failing",
-				Resolved: "no version is failing",
+				Resolved: "the version is no longer failing",
 				Advice:   "Roll that version back.",
 			},
 		},
@@ -184,7 +184,7 @@ func subscriptionEvents() []EventSpec {
 			Type: EventRolloutFailingEnded, Tone: ToneGood, Sentence: "The rollout is no longer failing.",
 			Meaning: "The rollout is no longer failing. The `reason` is `cleared` if the rollout continues, " +
 				"and `ended` if it was undone or replaced.",
-			Keys: "group epoch reason (version)",
+			Keys: "group epoch reason (version) (incident)",
 		},
 		{
 			Type: EventSubscriptionRewound, Tone: ToneAlarm,
@@ -192,37 +192,37 @@ func subscriptionEvents() []EventSpec {
 			Meaning: "The store was restored or emptied, and running workers had newer checkpoints. These " +
 				"subscriptions continue from the store's older checkpoints.",
 			Action: "Follow the runbook of `CoordsvcCheckpointsRewound`.",
-			Keys:   "group epoch subscriptions",
+			Keys:   "group epoch subscriptions (incident)",
 			Alarm: &AlarmSpec{
 				Ended: EventSubscriptionRewoundEnded, Rank: 60,
 				Noun: "checkpoint", State: "back at an older value",
-				Resolved: "no older checkpoint waits for a decision",
+				Resolved: "the older checkpoints need no more decision",
 			},
 		},
 		{
 			Type: EventSubscriptionRewoundEnded, Tone: ToneGood,
 			Sentence: "The alarm for the older checkpoint of {work} has ended.",
 			Meaning:  "The alarm has ended. `reason` is `replaced`, `accepted` or `expired`.",
-			Action:   "Close the incident.",
-			Keys:     "group epoch subscriptions reason",
+			Action:   "Close the alert.",
+			Keys:     "group epoch subscriptions reason (incident)",
 		},
 		{
 			Type: EventSubscriptionUnsaved, Tone: ToneAlarm, Sentence: "Alarm: a limit refused the saves of {work}.",
 			Meaning: "The checkpoints of these subscriptions have not been stored for `alert_after`, because " +
 				"of the limit that `reason` names.",
 			Action: "Follow the runbook of `CoordsvcCheckpointsUnsaved`.",
-			Keys:   "group epoch subscriptions reason",
+			Keys:   "group epoch subscriptions reason (incident)",
 			Alarm: &AlarmSpec{
 				Ended: EventSubscriptionUnsavedEnded, Rank: 70,
 				Noun: "checkpoint", State: "not stored",
-				Resolved: "no save is refused",
+				Resolved: "the saves are no longer refused",
 			},
 		},
 		{
 			Type: EventSubscriptionUnsavedEnded, Tone: ToneGood, Sentence: "The saves of {work} are no longer refused.",
 			Meaning: "The alarm has ended. `reason` is `saved`, `paused` or `retired`.",
-			Action:  "Close the incident.",
-			Keys:    "group epoch subscriptions reason",
+			Action:  "Close the alert.",
+			Keys:    "group epoch subscriptions reason (incident)",
 		},
 		{
 			Type: EventRolloutJudged, Tone: ToneNeutral, Sentence: "The rollout of {version} is {verdict}.",

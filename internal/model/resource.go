@@ -30,6 +30,8 @@ const (
 	ResourceWatchedRuns   Resource = "watched_runs"
 	ResourceAudit         Resource = "audit"
 	ResourceAuditBytes    Resource = "audit_bytes"
+	ResourceIncidents     Resource = "incidents"
+	ResourceIncidentBytes Resource = "incident_bytes"
 	ResourceEndedPeers    Resource = "ended_peers"
 	ResourceEndedSilences Resource = "ended_silences"
 	ResourceEpisodes      Resource = "episodes"

@@ -7,6 +7,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/ledger"
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/rules"
 	"github.com/coordsvc/coordsvc/internal/rules/audit"
 	"github.com/coordsvc/coordsvc/internal/rules/elections"
 	"github.com/coordsvc/coordsvc/internal/rules/notify"
@@ -33,6 +34,7 @@ func (m *Monitor) UntilDue(v *state.State) time.Duration {
 
 // Reconcile adds the effects of expired timeouts and of earlier changes to a ledger entry, until the entry is full.
 func (m *Monitor) Reconcile(d *state.Draft) {
+	defer rules.SettleIncidents(d)
 	m.announceTerm(d)
 	m.followClock(d)
 	m.recordListening(d)

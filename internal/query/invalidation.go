@@ -90,7 +90,7 @@ func changedScopes(v *state.State, known, now *changeCounters) (scopes []string)
 	alarms := max(v.Stalls.Changed(), v.PeerAlarms.Changed(), v.Outages.Changed(),
 		v.CheckpointAlarms.Changed(), v.BusOutages.Changed(),
 		v.Crashes.Changed(), v.Rollouts.Changed(), v.WatchedRollouts.Changed(), v.RolloutLogs.Changed(),
-		v.Suspensions.Changed(), v.BusAlarms.Changed(), v.Cuts.Changed())
+		v.Suspensions.Changed(), v.BusAlarms.Changed(), v.Cuts.Changed(), v.Incidents.Changed())
 	for _, s := range []struct {
 		name    string
 		changed bool

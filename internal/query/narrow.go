@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/rules/incidents"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -53,6 +54,9 @@ type Source interface {
 	StreamFilter(q EventQuery) EventQuery
 	Events(q EventQuery) (model.List[JournalEntry], error)
 	Audit(q AuditQuery) (model.List[state.AuditRecord], error)
+	Incidents(q IncidentQuery) (model.List[Incident], error)
+	Incident(id string) (Incident, error)
+	Reliability(group string, days int) incidents.Report
 	AwaitClaims(ctx context.Context, q ClaimQuery) (model.List[Claim], error)
 	AwaitOrphans(ctx context.Context, q OrphanQuery) (model.List[Orphan], error)
 	Invalidations(ctx context.Context, deliver func(Invalidation) error) error
@@ -169,6 +173,23 @@ func (t teamSource) Events(q EventQuery) (model.List[JournalEntry], error) {
 func (t teamSource) Audit(q AuditQuery) (model.List[state.AuditRecord], error) {
 	q.Group, q.Team = t.restrictList(q.Group)
 	return t.all.Audit(q)
+}
+
+func (t teamSource) Incidents(q IncidentQuery) (model.List[Incident], error) {
+	q.Group, q.Team = t.restrictList(q.Group)
+	return t.all.Incidents(q)
+}
+
+func (t teamSource) Incident(id string) (Incident, error) {
+	r, err := t.all.Incident(id)
+	if err != nil || !maySeeIncident(t.groups, &r.Incident) {
+		return Incident{}, model.NotFound("incident", id)
+	}
+	return r.SeenBy(t.groups), nil
+}
+
+func (t teamSource) Reliability(group string, days int) incidents.Report {
+	return t.all.Reliability(t.visibleGroup(group), days)
 }
 
 func (t teamSource) Orphan(id string) (Orphan, error) {

@@ -25,8 +25,6 @@ type Track struct {
 	Subscription string
 	// Spans are sorted by time, and lie within the timeline.
 	Spans []Span
-	// Down is the total length of the gaps, and of a current stall.
-	Down time.Duration
 }
 
 // SpanKind says what a subscription did during a Span.
@@ -201,16 +199,13 @@ func windowFor(history time.Duration) time.Duration {
 	return lookBack
 }
 
-// clip drops what lies outside the timeline, adds up the gaps, and extends the open spans to the timeline's end.
+// clip drops what lies outside the timeline, and extends the open spans to the timeline's end.
 func (t *Track) clip(from, now, to time.Time) {
 	t.Spans = slices.DeleteFunc(t.Spans, func(s Span) bool { return !s.To.After(from) || !s.From.Before(to) })
 	for i := range t.Spans {
 		s := &t.Spans[i]
 		s.From = model.Later(s.From, from)
 		s.To = model.Earlier(s.To, to)
-		if s.Kind == SpanGap || s.Kind == SpanStalled {
-			t.Down += s.To.Sub(s.From)
-		}
 		if s.To.Equal(now) {
 			s.To = to
 		}

@@ -5,6 +5,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/rules/deploys"
+	"github.com/coordsvc/coordsvc/internal/rules/incidents"
 	"github.com/coordsvc/coordsvc/internal/rules/notify"
 	"github.com/coordsvc/coordsvc/internal/rules/outages"
 	"github.com/coordsvc/coordsvc/internal/rules/peers"
@@ -46,6 +47,7 @@ func senderOf(p *state.Peer) model.PeerKey {
 // Reconcile updates the records that earlier changes marked as dirty, and those whose deadlines have passed. It stops
 // when the ledger entry is full, and continues in the next entry.
 func (r *Rules) Reconcile(d *state.Draft) {
+	defer SettleIncidents(d) // the step below is skipped in a full entry
 	d.SaveMigrated()
 	peers.ForgetRestoredPeers(d)
 	r.Peers().ExpireDrains(d)
@@ -79,6 +81,8 @@ func (r *Rules) Reconcile(d *state.Draft) {
 		r.Takeover().AssignPlanned,
 		markUncertain,
 		logRollouts,
+		incidents.UpdateTotals,
+		SettleIncidents,
 		// Finally, delete old records.
 		r.Peers().ForgetDeparted,
 		takeover.ForgetEnded,
@@ -88,9 +92,11 @@ func (r *Rules) Reconcile(d *state.Draft) {
 		peers.ForgetRuns,
 		takeover.ForgetPlans,
 		forgetRollouts,
+		incidents.Forget,
 		r.Placement().ForgetFormerCheckpoints,
 		notify.EndSilences,
 		r.Notify().CatchUpWebhooks,
+		r.Notify().SpreadNews,
 		notify.ForgetWebhooks,
 	} {
 		if !d.Full() {

@@ -55,6 +55,8 @@
 //	secret/earlier/     such a value, after a later loss with the same cause
 //	secret/peer-alarm/  an alarm about a stuck or overdue peer
 //	secret/outage/      a subscription's alarm because its work is down, and its stops that add up
+//	secret/incident/    one occasion on which a group needed a person
+//	secret/reliability/ a group's daily totals of outages
 //	secret/crashes/     the successive crashes of a subscription whose workers choose it
 //	secret/job/         a subscription whose workers say when their next run is due
 //	secret/staffing/    since when a group has had too few workers, or no work

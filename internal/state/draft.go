@@ -113,6 +113,8 @@ type sideEffects struct {
 	StepResults []StepResults
 	// Trimmed has one element for each time that a group's oldest history was deleted to stay within a limit.
 	Trimmed []model.UsageKey
+	// RaisedAlarms and EndedAlarms are those whose incidents the rules have yet to bring up to date.
+	RaisedAlarms, EndedAlarms []OpenAlarm
 	// Audited are the records that the ledger entry adds to the audit.
 	Audited []*AuditRecord
 }

@@ -12,6 +12,7 @@ import (
 type dirty struct {
 	outageQueues
 	repeatQueue
+	groupSizes
 
 	// dirtyOrphans queues the orphans that the rules must check again. A peer's name as the key stands for all its
 	// orphans. The peer's name joined with a subscription stands for one orphan.
@@ -207,6 +208,7 @@ func (d *Draft) EnqueueAll() {
 		d.enqueueStaffing(group)
 	}
 	d.enqueueAlarmedCheckpoints()
+	d.enqueueAllSizes()
 	restored := d.Terms.FollowsRestore()
 	for name, p := range d.Peers.All() {
 		if restored {

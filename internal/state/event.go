@@ -164,7 +164,7 @@ func (d *Draft) Emit(t model.EventType, data model.EventData) {
 		to = d.Recipients(d, &e, text, eventKey)
 	}
 	d.recipients = append(d.recipients, to)
-	d.eventBytes += len(text) + 32*len(to) + 48*min(len(to), 1) + 2*len(d.alarmKeys[len(d.alarmKeys)-1].Group)
+	d.eventBytes += len(text) + 32*len(to) + 80*min(len(to), 1) + 2*len(d.alarmKeys[len(d.alarmKeys)-1].Group)
 }
 
 // TransientEvent returns an event that the journal does not get, and a key that sorts it after the ledger entry's other

@@ -6,10 +6,10 @@ package state
 // Call addWarning for a feature, unless the baseline would lose data, leak it, or run work twice. Only then call
 // addBlocker, because the baseline's replicas exit on such a store, even in the middle of a rollback.
 func (s *State) registerFeatures() {
-	addWarning(&s.Outages.Table, "open-outages",
-		"It keeps its own records of alarms, so an alarm that is open at the rollback may page again, or stay open at "+
-			"your pager. Resolve such an alert by hand.",
-		(*Outage).Raised)
+	addWarning(&s.Incidents.Table, "open-incidents",
+		"It knows neither incidents nor their keys, so the alert of an open incident stays open at your pager, and its "+
+			"alarms may page again. Resolve such an alert by hand.",
+		(*Incident).IsOpen)
 	addWarning(&s.Workloads.Table, "declared-jobs",
 		"It doesn't know a workload's jobs, and takes their periods from their runs. Delete those that have never run "+
 			"from the workload first.",

@@ -18,7 +18,10 @@ func (s *State) migrateAlarms() {
 		}
 	}
 	for _, x := range unserved {
-		alarm := OutageAlarm{NoWorker, x.DownSince, x.DownSince, model.EventSubscriptionUnserved, x.FormerSilencedOwner}
+		alarm := OutageAlarm{
+			Cause: NoWorker, Since: x.DownSince, RaisedAt: x.DownSince,
+			Event: model.EventSubscriptionUnserved, InstanceID: x.FormerSilencedOwner,
+		}
 		x.FormerUnserved, x.FormerSilencedOwner = false, "" // no reader has the record yet
 		s.adoptAlarm(&Outage{Group: x.Group, Subscription: x.Subscription, OutageAlarm: alarm})
 	}
@@ -41,7 +44,9 @@ func (s *State) adoptOrphanAlarm(a *PeerAlarm) {
 	adopt := func(sub string, cause OutageCause, stoppedAt time.Time) {
 		s.adoptAlarm(&Outage{
 			Group: a.Group, Subscription: sub, Worker: a.InstanceID, Stops: Stops{StoppedAt: stoppedAt},
-			OutageAlarm: OutageAlarm{cause, a.Since, a.Since, a.Kind, a.InstanceID},
+			OutageAlarm: OutageAlarm{
+				Cause: cause, Since: a.Since, RaisedAt: a.Since, Event: a.Kind, InstanceID: a.InstanceID,
+			},
 		})
 	}
 	p := cmp.Or(s.Peers.LookUp(a.Group, a.InstanceID), &Peer{})

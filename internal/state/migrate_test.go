@@ -78,22 +78,19 @@ func TestLoad_KeepsTheZeroOfEachSetting(t *testing.T) {
 	assert.Equal(t, zeros, loaded(t, "secret/workload/g", string(stored)).Workloads.Of("g"))
 }
 
-func TestAlarmKey_ReadsBothStoredFormsAndWritesOne(t *testing.T) {
+func TestAlarmKey_ReadsTheKeysOfEarlierFormatsAsInheritedIncidents(t *testing.T) {
 	t.Parallel()
 	const plain = `{"alarm":"subscription.understaffed","group":"g"}`
-	key := AlarmKey{model.EventSubscriptionUnderstaffed, "g"}
-	for stored, want := range map[string]AlarmKey{
-		plain: key,
-		`{"alarm":"","group":"","later":` + plain + `}`: key,
-		`{"alarm":"of.a_newer_version","group":"g"}`:    {},
-	} {
-		var got AlarmKey
-		require.NoError(t, json.Unmarshal([]byte(stored), &got))
-		assert.Equal(t, want, got, stored)
-	}
+	key := AlarmKey{InheritedIncident(model.EventSubscriptionUnderstaffed, "g"), "g"}
 	written, err := json.Marshal(key)
 	require.NoError(t, err)
-	assert.JSONEq(t, plain, string(written))
+	for _, stored := range []string{plain, `{"alarm":"","group":"","later":` + plain + `}`, string(written)} {
+		var got AlarmKey
+		require.NoError(t, json.Unmarshal([]byte(stored), &got))
+		assert.Equal(t, key, got, stored)
+	}
+	assert.Equal(t, model.EventSubscriptionUnderstaffed, InheritedKind(key.Incident))
+	assert.Empty(t, InheritedKind("inc_4n0q7c2m9hvd"))
 }
 
 func TestJob_AfterLoad_KeepsTheLastRunOfFormat8(t *testing.T) {

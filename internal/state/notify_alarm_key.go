@@ -10,28 +10,32 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state/table"
 )
 
-// AlarmKey identifies one kind of alarm in one group, and is used to deduplicate messages. A chat or pager has at most
-// one queued message for each key.
+// AlarmKey identifies the incident that a message is about. A chat or pager has at most one queued message for each
+// key.
 type AlarmKey struct {
-	// Alarm is the type of event that raises it.
-	Alarm model.EventType `json:"alarm"`
-	Group string          `json:"group"`
+	Incident string `json:"incident"`
+	// Group is not stored as "group", or store format 8 would read a key without a kind of alarm after a rollback.
+	Group string `json:"incident_group"`
 }
 
-// UnmarshalJSON leaves the key zero if this version does not know its kind of alarm, so that the alarm's events are
-// sent individually after a rollback.
+// UnmarshalJSON turns the key of store format 8 and earlier into that of an inherited incident.
 func (t *AlarmKey) UnmarshalJSON(text []byte) error {
 	type plain AlarmKey
+	type former struct {
+		Alarm model.EventType `json:"alarm"`
+		Group string          `json:"group"`
+	}
 	var stored struct {
 		plain
+		former
 
 		// Later has the key in store formats 5 to 8, unless format 4 had that kind of alarm.
-		Later *plain `json:"later"`
+		Later *former `json:"later"`
 	}
 	err := json.Unmarshal(text, &stored)
-	*t = AlarmKey(*cmp.Or(stored.Later, &stored.plain))
-	if !slices.Contains(model.EventTypes(), t.Alarm) {
-		*t = AlarmKey{}
+	*t = AlarmKey(stored.plain)
+	if old := cmp.Or(stored.Later, &stored.former); old.Alarm != "" {
+		*t = AlarmKey{InheritedIncident(old.Alarm, old.Group), old.Group}
 	}
 	return err
 }
@@ -46,7 +50,7 @@ func (r *Unsent) alarmIndexKeys(keys *table.Keys) {
 			continue
 		}
 		for _, webhook := range r.To[i] {
-			keys.Add(webhook, alarmKey.Group, string(alarmKey.Alarm), EventKey(r.Number, i))
+			keys.Add(webhook, alarmKey.Group, alarmKey.Incident, EventKey(r.Number, i))
 		}
 	}
 }
@@ -57,10 +61,10 @@ func (r *Delivery) alarmIndexKeys(keys *table.Keys) {
 	switch {
 	case r.AlarmKey.IsZero():
 	case r.Pending():
-		keys.Add(r.WebhookID, DeliveryPending, r.AlarmKey.Group, string(r.AlarmKey.Alarm), "")
+		keys.Add(r.WebhookID, DeliveryPending, r.AlarmKey.Group, r.AlarmKey.Incident, "")
 	case r.Dead == "":
 		newest := descending(r.ToldThrough) + descending(uint64(r.FinishedAt.UnixNano()))
-		keys.Add(r.WebhookID, DeliveryDelivered, r.AlarmKey.Group, string(r.AlarmKey.Alarm), newest)
+		keys.Add(r.WebhookID, DeliveryDelivered, r.AlarmKey.Group, r.AlarmKey.Incident, newest)
 	}
 }
 
@@ -68,7 +72,7 @@ func (r *Delivery) alarmIndexKeys(keys *table.Keys) {
 func (t *UnsentEvents) AboutAlarms(webhook string) iter.Seq[string] {
 	return func(yield func(string) bool) {
 		for key := range t.KeysUnder(t.byAlarmKey, webhook) {
-			const eventKey = 2 // after the group and the alarm
+			const eventKey = 2 // after the group and the incident
 			if !yield(Parts(key)[eventKey]) {
 				return
 			}
@@ -76,11 +80,13 @@ func (t *UnsentEvents) AboutAlarms(webhook string) iter.Seq[string] {
 	}
 }
 
-// IsAboutAlarm reports whether a queued event will become an alarm message.
-func (t *UnsentEvents) IsAboutAlarm(eventKey string) bool {
+// AlarmKeyOf returns the incident of a queued event that will become a message about it, and otherwise zero.
+func (t *UnsentEvents) AlarmKeyOf(eventKey string) AlarmKey {
 	number, at := parseEventKey(eventKey)
-	r := t.Get(number)
-	return r != nil && !r.AlarmKeys[at].IsZero()
+	if r := t.Get(number); r != nil {
+		return r.AlarmKeys[at]
+	}
+	return AlarmKey{}
 }
 
 // AboutAlarms yields a webhook's pending deliveries of alarm messages.
@@ -96,12 +102,12 @@ func (t *Deliveries) AboutAlarms(webhook string) iter.Seq[*Delivery] {
 
 // MessageAbout returns a webhook's pending or newest delivered message about an alarm, depending on status, or nil.
 func (t *Deliveries) MessageAbout(webhook string, alarmKey AlarmKey, status string) *Delivery {
-	return firstRecord(&t.Table, t.byAlarmKey, webhook, status, alarmKey.Group, string(alarmKey.Alarm))
+	return firstRecord(&t.Table, t.byAlarmKey, webhook, status, alarmKey.Group, alarmKey.Incident)
 }
 
-// AlarmsReportedOpen returns the alarms that were still open according to the last message that a webhook received
-// about them.
-func (t *Deliveries) AlarmsReportedOpen(webhook string) (open []AlarmKey) {
+// ReportedOpen returns the incidents that were still open according to the last message that a webhook received about
+// them.
+func (t *Deliveries) ReportedOpen(webhook string) (open []AlarmKey) {
 	for key := range t.KeysUnder(t.byAlarmKey, webhook, DeliveryDelivered) {
 		if r := t.Get(LastPart(key)); r.Told > 0 && t.MessageAbout(webhook, r.AlarmKey, DeliveryDelivered) == r {
 			open = append(open, r.AlarmKey)
@@ -131,7 +137,7 @@ func (d *Draft) HasUnsent(webhook string, alarmKey AlarmKey) bool {
 			return true
 		}
 	}
-	_, found := d.Unsent.FirstUnder(d.Unsent.byAlarmKey, webhook, alarmKey.Group, string(alarmKey.Alarm), "")
+	_, found := d.Unsent.FirstUnder(d.Unsent.byAlarmKey, webhook, alarmKey.Group, alarmKey.Incident, "")
 	return found
 }
 

@@ -120,15 +120,15 @@ func newWithheld() WithheldEvents {
 	})
 	t.ends = addIndex(&t.Table, func(w *WithheldEvent, keys *table.Keys) {
 		if w.End {
-			keys.Add(w.Silence, w.Parsed.Data.Group, string(w.Parsed.Type))
+			keys.Add(w.Silence, w.Parsed.Data.Group, string(w.Parsed.Type), w.Parsed.Data.Incident)
 		}
 	})
 	return t
 }
 
-// HasSimilarEnd reports whether the silence has already suppressed an ending event of the same type and group as w.
+// HasSimilarEnd reports whether the silence has already suppressed an ending event of the same type and incident as w.
 func (t *WithheldEvents) HasSimilarEnd(w *WithheldEvent) bool {
-	_, found := t.FirstUnder(t.ends, w.Silence, w.Parsed.Data.Group, string(w.Parsed.Type))
+	_, found := t.FirstUnder(t.ends, w.Silence, w.Parsed.Data.Group, string(w.Parsed.Type), w.Parsed.Data.Incident)
 	return found
 }
 

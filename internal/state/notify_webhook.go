@@ -16,6 +16,8 @@ import (
 // Webhook is an HTTP endpoint that receives events. Its secrets cannot be hashed, because signing needs them.
 type Webhook struct {
 	model.Origin
+	// InIncident is for the alarm webhook.broken.
+	InIncident
 
 	ID             string            `json:"id"`
 	URL            string            `json:"url"`
@@ -72,6 +74,8 @@ type Webhook struct {
 	// Deleted is true after an operator deleted the webhook. The record stays until the rules have removed its
 	// deliveries.
 	Deleted bool `json:"deleted,omitempty"`
+	// Farewell is set in a deleted copy of a chat or pager, which ends what that one has opened at its receiver.
+	Farewell *Farewell `json:"farewell,omitempty"`
 	// OfTeam is true if a caller whose token is restricted to certain groups has registered the webhook. Such callers
 	// can access only webhooks with this flag.
 	OfTeam bool `json:"of_team,omitempty"`
@@ -83,6 +87,19 @@ type Webhook struct {
 	// when this is set, so that the service's admin can enable it again.
 	Unmanaged bool `json:"unmanaged,omitempty"`
 }
+
+// Farewell has what is left to do for a webhook that was removed, or has got another routing key.
+type Farewell struct {
+	// Of is the id of that webhook.
+	Of string `json:"of"`
+	// Incidents has those whose last message is not queued yet.
+	Incidents []AlarmKey `json:"incidents,omitempty"`
+	// Until is when the messages are given up, so that a removed webhook's secrets don't stay.
+	Until time.Time `json:"until"`
+}
+
+// Sends reports whether the webhook's queue is still worked on. The receiver may be nil.
+func (w *Webhook) Sends() bool { return w != nil && (!w.Deleted || w.Farewell != nil) }
 
 // Owner returns the group to which a team's webhook is attributed in quotas and in the audit log. It returns "" for any
 // other webhook.
@@ -218,18 +235,15 @@ type Delivery struct {
 	CatchesUp bool `json:"catches_up,omitempty"`
 	// ToNewReceiver is true if the webhook's last message about the open alarm went to another receiver.
 	ToNewReceiver bool `json:"to_new_receiver,omitempty"`
-	// Degraded is true if the message said that the group still worked in part. Escalated is true while the second
-	// PagerDuty incident, for a group that has gone down since, may be open.
-	Degraded  bool `json:"degraded,omitempty"`
-	Escalated bool `json:"escalated,omitempty"`
-	// AlarmKey is set if the delivery is an alarm message to a chat or pager. Its text is composed when it is sent, and
-	// Told is how many alarms of that kind were open then.
+	// AlarmKey is set if the delivery is a message about an incident. Its text is composed when it is sent. Told is how
+	// many of the incident's alarms were open then, and ToldRank is the model.AlarmSpec.Rank of the most urgent.
 	AlarmKey AlarmKey `json:"topic,omitzero"`
 	Told     int      `json:"told,omitempty"`
+	ToldRank int      `json:"told_rank,omitempty"`
+	// ToldDown is true once a message has said that the group is down.
+	ToldDown bool `json:"told_down,omitempty"`
 	// ToldThrough is the number of the newest ledger entry when the message was composed, or 0 if that is unknown.
 	ToldThrough uint64 `json:"told_through,omitempty"`
-	// FirstToldAt is when the first message about the open alarm was sent, or zero if that is unknown.
-	FirstToldAt time.Time `json:"first_told_at,omitzero"`
 	// Event is the request body. It is compact JSON, so storing it again does not change the bytes that are signed.
 	Event json.RawMessage `json:"event"`
 }

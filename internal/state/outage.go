@@ -24,6 +24,8 @@ type Outage struct {
 
 // OutageAlarm is the alarm of an outage. It is zero unless that is open.
 type OutageAlarm struct {
+	InIncident
+
 	Cause OutageCause `json:"cause,omitempty"`
 	// Since is when the trouble began, and RaisedAt when it raised the alarm.
 	Since    time.Time `json:"since,omitzero"`
@@ -45,6 +47,14 @@ type Stops struct {
 	StoppedAt time.Time `json:"stopped_at,omitzero"`
 	// InOrder is true if the newest stop was an announced shutdown without a failure.
 	InOrder bool `json:"in_order,omitempty"`
+}
+
+// DownUntil returns for how long the work has had no worker, including the current stop.
+func (s *Stops) DownUntil(now time.Time) time.Duration {
+	if s.StoppedAt.IsZero() {
+		return s.Down
+	}
+	return s.Down + now.Sub(s.StoppedAt)
 }
 
 // OutageCause is why an outage needs a person.

@@ -11,6 +11,8 @@ import (
 // PeerAlarm is an alarm about one peer, which is stuck or overdue. The record also exists while the alarm is only
 // scheduled.
 type PeerAlarm struct {
+	InIncident
+
 	Group      string `json:"group"`
 	InstanceID string `json:"instance_id"`
 	// Kind is the type of event that raises it.

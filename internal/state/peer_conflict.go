@@ -9,6 +9,8 @@ import (
 
 // Conflict is a subscription that more than one healthy peer serves.
 type Conflict struct {
+	InIncident
+
 	Group        string `json:"group"`
 	Subscription string `json:"subscription"`
 	// Since is when the conflict began.

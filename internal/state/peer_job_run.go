@@ -86,12 +86,7 @@ func (p *Peer) JobResult() *JobRun {
 	if end == nil && (p.Drain == nil || !p.Drain.Final && !p.AnnouncedFailure()) {
 		return p.LostRun(cmp.Or(p.SilentSince, p.LastSeen), p.Since)
 	}
-	var said struct {
-		ExitCode    *int   `json:"exit_code"`
-		Interrupted bool   `json:"interrupted"`
-		Stderr      string `json:"stderr"`
-	}
-	_ = json.Unmarshal(p.Drain.Metadata, &said) // a worker may send any metadata
+	said := p.Drain.ExitReport()
 	run := p.endedRun(JobRunSucceeded, cmp.Or(cmp.Or(end, &JobEnd{}).At, p.Drain.FinishedAt, p.Since))
 	run.ExitCode = said.ExitCode
 	if end != nil && !end.BeganAt.IsZero() {
@@ -161,4 +156,17 @@ func (t *Peers) RecordID(k model.PeerKey, incarnation string, isRun bool) string
 		}
 	}
 	return k.InstanceID
+}
+
+// ExitReport is what the agent says of its program in a shutdown notification's metadata.
+type ExitReport struct {
+	ExitCode    *int   `json:"exit_code"`
+	Interrupted bool   `json:"interrupted"`
+	Stderr      string `json:"stderr"`
+}
+
+// ExitReport reads the drain's metadata.
+func (n *Drain) ExitReport() (said ExitReport) {
+	_ = json.Unmarshal(n.Metadata, &said) // a worker may send any metadata
+	return said
 }

@@ -11,6 +11,8 @@ import (
 
 // Staffing exists while a group has fewer workers than its min_workers, or has lost all its work under dismiss_after.
 type Staffing struct {
+	InIncident
+
 	Group string `json:"group"`
 	// EmptySince is since when the group has had no work, and ShortSince too few workers. Either may be zero.
 	EmptySince time.Time `json:"empty_since,omitzero"`
@@ -76,8 +78,10 @@ func (d *Draft) PutStaffing(group string, r *Staffing) {
 	}
 }
 
-// enqueueStaffing queues a group whose workers or work have changed, if its workload cares about that.
+// enqueueStaffing queues a group whose workers or work have changed. Its workers are counted only if its workload cares
+// about them.
 func (d *Draft) enqueueStaffing(group string) {
+	d.resizedGroups.Insert(group)
 	if w := d.Workloads.Get(group); w != nil && (w.MinWorkers != nil || w.DismissAfter > 0) ||
 		d.Staffings.Get(group) != nil {
 		d.dirtyStaffing.Insert(group)

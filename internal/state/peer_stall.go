@@ -10,6 +10,8 @@ import (
 // Stall records that a peer has a backlog on a subscription, but the position that it reports has stopped advancing.
 // It also records a handler that has stopped reporting.
 type Stall struct {
+	InIncident
+
 	Group        string    `json:"group"`
 	InstanceID   string    `json:"instance_id"`
 	Subscription string    `json:"subscription"`

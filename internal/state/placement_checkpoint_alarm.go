@@ -11,6 +11,8 @@ import (
 // CheckpointAlarm says that a subscription's checkpoint has gone back, or is not stored. The table of its transitions
 // is in rules/placement/checkpoint_alarm.go.
 type CheckpointAlarm struct {
+	InIncident
+
 	Group        string `json:"group"`
 	Subscription string `json:"subscription"`
 	// Kind is the type of event that raises it.

@@ -14,6 +14,8 @@ import (
 // Rollout is one attempt to bring a version into a group. The table of its transitions is at the top of
 // rules/placement/rollout.go.
 type Rollout struct {
+	InIncident
+
 	Group string `json:"group"`
 	// Number is the number of the ledger entry in which the rollout began.
 	Number uint64 `json:"number"`

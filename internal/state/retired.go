@@ -8,6 +8,8 @@ func RetiredFields(family string) []string {
 		return []string{"grouped"}
 	case extensionPrefix + "placement":
 		return []string{"first_failing", "bad_runs.convicts", "bad_runs.redeemed", "bad_runs.position"}
+	case "delivery":
+		return []string{"degraded", "escalated", "first_told_at", "topic.alarm", "topic.group", "topic.later"}
 	case "peer":
 		return []string{"outages_ns"}
 	case extensionPrefix + "job":

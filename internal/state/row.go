@@ -39,6 +39,9 @@ const (
 	rowKinds
 )
 
+// Works reports whether a subscription's work is getting done: see Tally.Working.
+func (r Row) Works() bool { return r == RowRunning || r == RowHandingOver || r == RowIdle }
+
 // Tally counts a group's subscriptions by condition.
 type Tally [rowKinds]int
 

@@ -30,6 +30,10 @@ type State struct {
 	BusAlarms   BusAlarms
 	Suspensions Suspensions
 	Cuts        Cuts
+	Incidents   Incidents
+	// OpenAlarms is derived from the records of all kinds of alarms.
+	OpenAlarms    OpenAlarms
+	Reliabilities Reliabilities
 	ClaimTables
 	Events      Events
 	JournalCuts JournalCuts
@@ -112,8 +116,9 @@ func New() State {
 		Terms: newTermLog(), Audit: newAudit(), Logouts: newLogoutLog(), PeerAlarms: newPeerAlarms(),
 		StoreAlarms: newStoreAlarms(), Refusals: newRefusals(), BusOutages: newBusOutages(),
 		BusAlarms: newBusAlarms(), Suspensions: newSuspensions(), Jobs: newJobs(),
-		Outages: newOutages(), Staffings: newStaffings(), Cuts: newCuts(),
-		Credentials: newCredentials(), keysInUse: map[string]bool{}, Features: newFeatureLog(), featuresChanged: true,
+		Outages: newOutages(), Staffings: newStaffings(), Cuts: newCuts(), Incidents: newIncidents(),
+		Reliabilities: newReliabilities(),
+		Credentials:   newCredentials(), keysInUse: map[string]bool{}, Features: newFeatureLog(), featuresChanged: true,
 		JournalCuts: newJournalCuts(), Crashes: newCrashStreaks(), WatchedTables: newWatchedTables(),
 		RolloutLogs: newTable[RolloutLog](extensionPrefix+"rollout-log", timesStay),
 		PlacementTables: PlacementTables{
@@ -151,7 +156,7 @@ func (s *State) tables() []*anyTable {
 		&s.Features.anyTable, &s.PeerAlarms.anyTable, &s.Checkpoints.anyTable, &s.JournalCuts.anyTable,
 		&s.FormerValues.anyTable, &s.EarlierFormerValues.anyTable, &s.CheckpointAlarms.anyTable,
 		&s.WatchedRuns.anyTable, &s.WatchedRollouts.anyTable, &s.WatchedVersions.anyTable, &s.RolloutLogs.anyTable,
-		&s.Outages.anyTable, &s.Cuts.anyTable,
+		&s.Outages.anyTable, &s.Cuts.anyTable, &s.Incidents.anyTable, &s.Reliabilities.anyTable,
 	}
 }
 
@@ -168,6 +173,7 @@ func (s *State) Load(records map[string][]byte) (err error) {
 	}
 	s.migrateCrashCounts()
 	s.migrateAlarms()
+	s.migrateIncidents()
 	return err
 }
 
@@ -248,6 +254,7 @@ func (s *State) View() *State {
 	v.rows = s.rows.copy()
 	v.workersByLoad = s.workersByLoad.Copy()
 	v.Usage = s.Usage.fork()
+	v.OpenAlarms = s.OpenAlarms.fork()
 	v.groups = s.groups.Copy()
 	for _, t := range v.tables() {
 		fork(t)

@@ -6,6 +6,8 @@ import (
 
 // ServiceAlarm is an alarm about coordsvc itself.
 type ServiceAlarm struct {
+	InIncident
+
 	Since  time.Time `json:"since"`
 	Reason string    `json:"reason"`
 }

@@ -63,7 +63,9 @@ func (b costs) plusRecord(record any) costs {
 		}
 		return b.plus(r.Group, model.ResourceSilences, 1)
 	case *Webhook:
-		return b.plus(r.Owner(), model.ResourceWebhooks, 1)
+		if r.Farewell == nil {
+			return b.plus(r.Owner(), model.ResourceWebhooks, 1)
+		}
 	case *Delivery:
 		if r.Owner != "" {
 			return b.plus(r.Owner, memory, plainBytes+len(r.Event))
@@ -71,6 +73,10 @@ func (b costs) plusRecord(record any) costs {
 	case *PastEpisode:
 		b = b.plus(r.Group, model.ResourcePastOrphans, len(r.Episode.Orphans))
 		return b.plus(r.Group, model.ResourceEpisodes, 1)
+	case *Incident:
+		if r.isOver() {
+			return b.plus(r.Group, model.ResourceIncidents, 1).plus(r.Group, model.ResourceIncidentBytes, r.size())
+		}
 	case *AuditRecord:
 		return b.plus(r.Group, model.ResourceAudit, 1).plus(r.Group, model.ResourceAuditBytes, r.size())
 	case *EntryEvents:

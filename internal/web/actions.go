@@ -120,6 +120,7 @@ func actions() map[string]actionKind {
 		"disable":          {"webhook.update", (*form).askDisable},
 		"retry":            {"delivery.retry", (*form).askRetry},
 		"retry-all":        {"delivery.retry", (*form).askRetryAll},
+		"acknowledge":      {"incident.acknowledge", (*form).askAcknowledge},
 		"silence":          {"silence.create", (*form).askSilence},
 		"end-silence":      {"silence.end", (*form).askEndSilence},
 	}

@@ -20,6 +20,7 @@ const (
 	paramWebhook, paramMessage, paramSilence              = "webhook", "delivery", "silence"
 	paramReason, paramTarget, paramWith, paramOverlap     = "reason", "target", "with", "overlap"
 	paramPeers, paramSubs, paramFor, paramStrategy        = "peers", "subscriptions", "for", "strategy"
+	paramIncident                                         = "incident"
 	// paramIn is a group that the user chooses in a form. paramGroup is the one that filters the page.
 	paramIn = "in"
 )
@@ -68,7 +69,7 @@ func readForm(w http.ResponseWriter, p *screen, name string) (*form, error) {
 func objectFields(values url.Values) view {
 	v := view{params: url.Values{}}
 	for _, name := range append(filterParams(), paramPeer, paramOrphan, paramSubscription, paramWebhook, paramMessage,
-		paramPlan, paramAssignment, paramSilence, paramAll, paramTime, paramLost) {
+		paramPlan, paramAssignment, paramSilence, paramAll, paramTime, paramLost, paramIncident) {
 		if values.Get(name) != "" {
 			v.params[name] = values[name]
 		}

@@ -132,7 +132,7 @@ func failingCanary() *stage {
 	b.Declared += len(b.Unowned)
 	steady := runOn("orders-0", "2.14.3", "", "")
 	b.Timeline = query.Timeline{From: ago(time.Hour), To: now, Tracks: []query.Track{
-		{Subscription: "stock", Down: 9 * time.Minute, Spans: []query.Span{
+		{Subscription: "stock", Spans: []query.Span{
 			{Kind: query.SpanRun, From: ago(time.Hour), To: ago(9 * time.Minute), Run: steady},
 			{Kind: query.SpanGap, From: ago(9 * time.Minute), To: now, Run: failed},
 		}},

@@ -26,7 +26,7 @@ func (p *screen) groupPage() []node {
 		return nil
 	}
 	p.heading = views.Title(name(group), groupStatus(&b.Health, &b.Progress), p.groupSummary(&b),
-		block("details", p.otherProblemLinks(group)), p.groupActions(&b))
+		block("details", p.otherProblemLinks(group)), append(p.openIncidentLink(group), p.groupActions(&b)...))
 	p.search = &views.Search{Action: p.BasePath + "/peers", Placeholder: searchPeers, Keep: p.inSameGroup("").hidden()}
 	drains := p.drainsOf(group)
 	// Subscriptions wait briefly in every rollout. That is not urgent, and must not push the rollout's panel down the
@@ -34,7 +34,10 @@ func (p *screen) groupPage() []node {
 	urgent := b.Health.Level.NeedsPerson() || b.Current() == nil || b.Outlook() == model.OutlookFailing
 	attention := p.attentionTable(&b)
 	if hasOnlyJobs(&b) { // the bar, the chart and the drains would be empty between two runs
-		return []node{attention, p.jobs(&b), when(b.Rollout != nil, p.progress(&b)), p.groupSettings(&b)}
+		return []node{
+			attention, p.jobs(&b), when(b.Rollout != nil, p.progress(&b)), p.reliability(group),
+			p.groupSettings(&b),
+		}
 	}
 	return []node{
 		when(urgent, attention),
@@ -47,6 +50,7 @@ func (p *screen) groupPage() []node {
 		p.lagTable(p.lagPlot(group)),
 		when(!b.Watched, p.placementMap(&b)), // for watched work, it would repeat the tiles
 		p.timeline("Who ran what", group, &b.Timeline, b.Declared),
+		p.reliability(group),
 		p.groupSettings(&b),
 	}
 }

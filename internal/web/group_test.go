@@ -67,8 +67,8 @@ func TestTimeline_ACrashIsAGapAndAPauseIsNot(t *testing.T) {
 		spans := slices.DeleteFunc(track.Spans, func(s query.Span) bool { return s.To.Sub(s.From) < 2*time.Second })
 		assert.Equal(t, []string{"run a", "gap a", "run b", "pause b", "run b"},
 			each(spans, func(s query.Span) string { return string(s.Kind) + " " + s.Run.ID }))
-		assert.InDelta(t, 16, track.Down.Seconds(), 2, "the heartbeat timeout, and the two starts")
-		c.shows("/groups/default#timeline", "a went stale", "2 owners")
+		assert.InDelta(t, 16, gapsOf(&track).Seconds(), 2, "the heartbeat timeout, and the two starts")
+		c.shows("/groups/default#timeline", "a went stale")
 		c.shows("/subscriptions/s#runs", "Runs 3", "paused x", "stale")
 	})
 }
@@ -99,7 +99,7 @@ func TestTimeline_AnOutageBeforeAndAfterAPauseIsAGap(t *testing.T) {
 		spans := slices.DeleteFunc(track.Spans, func(s query.Span) bool { return s.To.Sub(s.From) < 2*time.Second })
 		assert.Equal(t, strings.Fields("run gap pause gap run"),
 			each(spans, func(s query.Span) string { return string(s.Kind) }))
-		assert.InDelta(t, 124, track.Down.Seconds(), 4)
+		assert.InDelta(t, 124, gapsOf(&track).Seconds(), 4)
 	})
 }
 
@@ -209,4 +209,13 @@ func TestJudgeRollout_WorkThatWentDownInTheRolloutKeepsItFromCompleting(t *testi
 		c.work(15 * time.Minute)
 		assert.Equal(t, model.VerdictProgressing, verdict())
 	})
+}
+
+func gapsOf(track *query.Track) (total time.Duration) {
+	for _, s := range track.Spans {
+		if s.Kind == query.SpanGap || s.Kind == query.SpanStalled {
+			total += s.To.Sub(s.From)
+		}
+	}
+	return total
 }

@@ -43,7 +43,7 @@ func TestAskDismiss_SaysThatADeclaredSubscriptionKeepsItsAlarm(t *testing.T) {
 		f.shows(dialog, keeps)
 		do(t, f.site, dialog)
 		time.Sleep(w.AlertAfter + time.Second)
-		f.shows("/alarms", "Open alarms 1")
+		f.shows("/alarms", "Open incidents 1")
 	})
 }
 

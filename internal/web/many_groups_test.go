@@ -27,8 +27,8 @@ func TestPages_CountAndListEveryOneOfManyGroups(t *testing.T) {
 			beat(firstDown)
 		}
 		f.shows("/", "(100) coordsvc", "g210 is down.", "49 more groups need attention", "Groups 40 of 260")
-		f.shows("/alarms", "Open alarms 40 of 50", "g249")
-		f.shows(f.link("/alarms", "Next page"), "Open alarms 10 of 50", "g259")
+		f.shows("/alarms", "Open incidents 25 of 50")
+		f.shows(f.link("/alarms", "Next page"), "Open incidents 25 of 50", "First page")
 		f.shows("/groups/g100", "50 more groups need attention")
 
 		listed := map[string]bool{}

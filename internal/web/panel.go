@@ -41,7 +41,7 @@ func table[R any](
 	}
 	t.note(when(list.Partial, "This search has read only a part of the records. The next page continues it."))
 	// These tables share a page with another list, and so have their own cursor parameters.
-	cursor := pick(id == paramClaims || id == paramFleet, id, paramCursor)
+	cursor := pick(id == paramClaims || id == paramFleet || id == paramPast, id, paramCursor)
 	if p.has(cursor) {
 		t.Pages = append(t.Pages, p.to("First page", p.set(cursor, "")))
 	}

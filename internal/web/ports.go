@@ -25,6 +25,7 @@ type Commands interface {
 	ExpandNames(group string, patterns []string) (names []string, err error)
 	DismissOrphan(ctx context.Context, id, reason string) (query.Orphan, error)
 	DismissOutage(ctx context.Context, k model.SubscriptionKey, reason string) ([]query.Orphan, error)
+	Acknowledge(ctx context.Context, id, note string) (query.Incident, error)
 	RemoveMember(ctx context.Context, k model.SubscriptionKey) error
 	ReleaseClaim(ctx context.Context, id string) (query.Claim, error)
 	Assign(ctx context.Context, a model.Assignment) (state.Assignment, error)

@@ -63,7 +63,7 @@ func (p *screen) mayDo(action string) bool {
 // mayDoTo is like mayDo, for the object that the query parameters name. A user with several roles may see groups that
 // they may not change.
 func (p *screen) mayDoTo(action string, pairs ...string) bool {
-	if may := p.mayDo(action); !may || p.reader.rights.Entries == nil || len(pairs) == 0 {
+	if may := p.mayDo(action); !may || p.reader.rights.Entries == nil && action != "acknowledge" || len(pairs) == 0 {
 		return may
 	}
 	groups := p.reader.rights.For(requiredScope(action)).Team()
@@ -85,6 +85,9 @@ func (p *screen) mayDoTo(action string, pairs ...string) bool {
 		_, err = webhooks.Get(id)
 	case paramMessage:
 		_, err = webhooks.Delivery(id)
+	case paramIncident:
+		r, _ := records.Incident(id)
+		return r.ID != "" && groups.Has(r.Group)
 	case paramSilence:
 		s, _ := webhooks.Silence(id)
 		return groups.Has(s.Group)

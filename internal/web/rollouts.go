@@ -137,6 +137,7 @@ func (p *screen) rolloutList() []node {
 		{Name: "Moves", Width: views.WidthShare},
 		{Name: "Longest gap", Width: views.WidthShare},
 		{Name: "Crashes", Width: views.WidthShare},
+		{Name: "Incidents", Width: views.WidthShare},
 	}
 	return []node{tableExcerpt(p, "rollouts", "Rollouts", columns, listOf(records, len(records)),
 		func(r *query.RolloutRecord) views.Row {
@@ -144,7 +145,7 @@ func (p *screen) rolloutList() []node {
 				all(p.linkTo(p.rolloutView(r), rolloutName(r)), subline(sentence(r.Detail))),
 				views.Badge(rolloutBadge(r)), p.clock(r.Start()),
 				when(r.End != "", rolloutDuration(r, r.EndedAt.Sub(r.Start()))),
-				r.Moves, rolloutDuration(r, r.LongestGap), crashesOf(r, "none"))
+				r.Moves, rolloutDuration(r, r.LongestGap), crashesOf(r, "none"), p.countRolloutIncidents(r))
 		}).ifEmpty(textf("No rollout is on record. coordsvc records one when workers with a new label {} join.",
 		model.VersionLabel))}
 }
@@ -192,6 +193,7 @@ func (p *screen) rolloutPage() []node {
 					when(logged && r.End != "", "The bar shows the group at the end of this rollout."))...),
 			},
 		},
+		p.rolloutIncidents(r),
 		when(logged, p.chart(drawn), block("pair even", p.rolloutCrashes(r), p.rolloutGaps(r))),
 	}
 }

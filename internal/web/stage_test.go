@@ -27,15 +27,16 @@ type stage struct {
 	events  []query.JournalEntry
 	audit   []state.AuditRecord
 	// troubles are those of the group orders.
-	troubles []query.Cause
-	asked    []state.Assignment
-	claimed  []query.Claim
-	terms    []query.Election
-	plans    []state.Plan
-	placed   []query.Placement
-	lags     []query.Lag
-	moves    []query.Move
-	board    *query.Board
+	troubles  []query.Cause
+	asked     []state.Assignment
+	claimed   []query.Claim
+	terms     []query.Election
+	plans     []state.Plan
+	placed    []query.Placement
+	lags      []query.Lag
+	moves     []query.Move
+	board     *query.Board
+	incidents []query.Incident
 	// pageSize cuts pages short, so that paging shows with few peers.
 	pageSize int
 	notices  chan query.Invalidation

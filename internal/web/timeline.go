@@ -36,7 +36,7 @@ func (p *screen) timeline(title, group string, t *query.Timeline, total int) nod
 	tracks := tableExcerpt(p, "timeline", title, timelineColumns(), listOf(t.Tracks, len(t.Tracks)),
 		func(track *query.Track) views.Row {
 			return row(elementID("k", track.Subscription), p.subscriptionLink(group, track.Subscription),
-				all(views.DrawTrack(drawTrack(t, track, colours)), subline(p.lastGap(track))), trackTotals(track))
+				all(views.DrawTrack(drawTrack(t, track, colours)), subline(p.lastGap(track))))
 		})
 	tracks.Form = p.periodForm()
 	tracks.links(p.to("events", p.inSameGroup("/events", paramFrom, p.get(paramFrom), paramTo, p.get(paramTo))))
@@ -46,7 +46,7 @@ func (p *screen) timeline(title, group string, t *query.Timeline, total int) nod
 	for at := t.From; !at.After(t.To); at = at.Add(t.To.Sub(t.From) / axisTicks) {
 		ticks = append(ticks, p.clock(at))
 	}
-	tracks.Rows = append([]views.Row{row("axis", span("vh", "Time"), block("axis", ticks...), nil)}, tracks.Rows...)
+	tracks.Rows = append([]views.Row{row("axis", span("vh", "Time"), block("axis", ticks...))}, tracks.Rows...)
 	return tracks.note(p.linkTo(p.inSameGroup("/subscriptions"),
 		plural(max(total-len(t.Tracks), 0), "1 more subscription", "{} more subscriptions")))
 }
@@ -55,7 +55,6 @@ func timelineColumns() []views.Column {
 	return []views.Column{
 		{Name: "Subscription", Width: views.WidthWhen},
 		{Name: "Owners", Wide: true},
-		{Name: "Down", Width: views.WidthWhen, Wide: true},
 	}
 }
 
@@ -132,17 +131,6 @@ func (p *screen) lastGap(track *query.Track) (cause node) {
 		}
 	}
 	return cause
-}
-
-func trackTotals(track *query.Track) node {
-	owners := map[string]bool{}
-	for i := range track.Spans {
-		if s := &track.Spans[i]; s.Kind == query.SpanRun {
-			owners[s.Run.ID] = true
-		}
-	}
-	down := pick(track.Down >= minGap, coloured(toneAlarm, durationText(track.Down)), dim(durationText(track.Down)))
-	return join(" · ", nodes(down, dim(countNoun(len(owners), "owner", "owners"))))
 }
 
 // runEnd renders how a run ended, and on which worker.

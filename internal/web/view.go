@@ -18,7 +18,7 @@ const (
 	paramStatus, paramFlag, paramSort, paramBy    = "status", "flag", "sort", "by"
 	paramLabel, paramType, paramInstance          = "label", "type", "instance"
 	paramState, paramClaim, paramCause, paramWork = "state", "claim", "cause", "work"
-	paramAssignment, paramFleet                   = "assignment", "fleet"
+	paramAssignment, paramFleet, paramPast        = "assignment", "fleet", "past"
 	paramOrphans, paramShow, paramFrom, paramTo   = "orphans", "show", "from", "to"
 	paramTime, paramRefresh, paramTheme           = "time", "refresh", "theme"
 )
@@ -49,7 +49,7 @@ func parseView(route string, q url.Values) (view, error) {
 		}
 	}
 	for _, name := range slices.Concat(filterParams(),
-		[]string{paramCursor, paramClaims, paramFleet, paramSort, paramBy}) {
+		[]string{paramCursor, paramClaims, paramFleet, paramPast, paramSort, paramBy}) {
 		v = v.set(name, pick(name == paramQ, strings.TrimSpace(q.Get(name)), q.Get(name)))
 		if values := v.allowed(name); values != nil {
 			last := len(values) - 1
@@ -95,7 +95,7 @@ func (v view) set(pairs ...string) view {
 
 // with is like set, but also returns to the list's first page.
 func (v view) with(pairs ...string) view {
-	return v.set(paramCursor, "", paramClaims, "").set(pairs...)
+	return v.set(paramCursor, "", paramClaims, "", paramPast, "").set(pairs...)
 }
 
 // at returns the URL of another page, and keeps only the time zone.

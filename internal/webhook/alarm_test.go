@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"regexp"
 	"strings"
 	"sync"
 	"testing"
@@ -17,6 +16,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/rules/notify"
 	"github.com/coordsvc/coordsvc/internal/rules/peers"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
@@ -35,8 +35,8 @@ type channel struct {
 	lines, texts []string
 	// rejects, if set, is a text that makes the service answer 400.
 	rejects string
-	// actions are PagerDuty's, each with the suffix of its key.
-	actions []string
+	// actions and keys are PagerDuty's.
+	actions, keys []string
 }
 
 func withChannel(t *testing.T, format state.Format, story func(*testing.T, *channel)) {
@@ -89,7 +89,7 @@ func (c *channel) RoundTrip(r *http.Request) (*http.Response, error) {
 	if status == http.StatusOK {
 		c.lines = append(c.lines, fmt.Sprintf("%ds %s", time.Since(c.began)/time.Second, sentence))
 		c.texts = append(c.texts, cmp.Or(m.Text, m.Payload.Summary))
-		c.actions = append(c.actions, m.Action+regexp.MustCompile(`/down$`).FindString(m.Key))
+		c.actions, c.keys = append(c.actions, m.Action), append(c.keys, m.Key)
 	}
 	c.mu.Unlock()
 	select {
@@ -152,7 +152,9 @@ func TestNextAlarm_AThousandStallsDelayAnotherGroupByAtMostOnePause(t *testing.T
 
 func TestAlarmState_PeopleGetTheStateAndNotTheLog(t *testing.T) {
 	t.Parallel()
-	const ended = "Resolved in g: no declared or placed subscription is without a worker."
+	ended := func(seconds, n int) string {
+		return fmt.Sprintf("%ds Ended in g after %[1]d s: %d subscriptions were dismissed or removed.", seconds, n)
+	}
 	down := func(n int) string { return fmt.Sprintf("g is down: %d subscriptions are without a worker.", n) }
 	for name, tc := range map[string]struct {
 		format state.Format
@@ -160,16 +162,16 @@ func TestAlarmState_PeopleGetTheStateAndNotTheLog(t *testing.T) {
 		counts []int
 		want   []string
 	}{
-		"a recovery is one message": {state.FormatSlack, []int{9, 6, 3, 0}, []string{"1s " + down(9), "30s " + ended}},
+		"an end is one message": {state.FormatSlack, []int{9, 6, 3, 0}, []string{"1s " + down(9), ended(30, 9)}},
 		"what stays is told after a minute": {
 			state.FormatSlack, []int{9, 6, 3}, []string{"1s " + down(9), "70s " + down(3)},
 		},
-		"twice as many are told at once": {
-			state.FormatSlack, []int{2, 3, 4}, []string{"1s " + down(2), "21s " + down(4)},
+		"twice as many can wait if the group is down already": {
+			state.FormatSlack, []int{2, 3, 4}, []string{"1s " + down(2), "71s " + down(4)},
 		},
 		"an equal count is not told again": {state.FormatSlack, []int{4, 5, 4}, []string{"1s " + down(4)}},
 		"a new alarm is news": {
-			state.FormatSlack, []int{2, 0, 2}, []string{"1s " + down(2), "10s " + ended, "21s " + down(2)},
+			state.FormatSlack, []int{2, 0, 2}, []string{"1s " + down(2), ended(10, 2), "21s " + down(2)},
 		},
 		"fewer do not page again": {state.FormatPagerDuty, []int{9, 3}, []string{"1s " + down(9)}},
 		"the last one resolves":   {state.FormatPagerDuty, []int{9, 3, 0}, []string{"1s " + down(9), "20s resolve"}},
@@ -183,6 +185,22 @@ func TestAlarmState_PeopleGetTheStateAndNotTheLog(t *testing.T) {
 			assert.Zero(t, c.webhook(c.hook.ID).Counts.Pending, name)
 		})
 	}
+}
+
+func TestAlarmState_TwiceAsManyAreToldAtOnce(t *testing.T) {
+	t.Parallel()
+	withChannel(t, state.FormatSlack, func(t *testing.T, c *channel) {
+		c.timeout = time.Hour // each worker sends only one heartbeat
+		c.restart()
+		c.serves("g", "works")
+		for i, n := range []int{2, 1, 1} {
+			c.stall("g", 10*i, n)
+			c.after(5 * time.Second)
+		}
+		assert.Equal(t, []string{
+			"0s g is degraded: 2 subscriptions are stalled.", "10s g is degraded: 4 subscriptions are stalled.",
+		}, c.after(0))
+	})
 }
 
 func TestFollowUp_AnAlarmThatEndsWhileItsMessageIsUnderWayIsResolved(t *testing.T) {
@@ -233,56 +251,6 @@ func TestDue_ASilenceHoldsAnUpdateBackAndItsEndSendsOneMessage(t *testing.T) {
 	})
 }
 
-func TestPagerDuty_AGroupThatGoesDownPagesAgain(t *testing.T) {
-	t.Parallel()
-	withChannel(t, state.FormatPagerDuty, func(t *testing.T, c *channel) {
-		c.alarms("g", 4)
-		for _, step := range []struct {
-			serves []string
-			want   string
-		}{
-			{[]string{"p-1"}, "trigger"},
-			{nil, "trigger/down"},
-			{[]string{"p-1"}, "resolve/down"},
-			{nil, "trigger/down"},
-			{[]string{"p-1", "p-2", "p-3", "p-4"}, "resolve resolve/down"},
-		} {
-			for range 6 {
-				c.serves("g", step.serves...)
-				c.after(5 * time.Second)
-			}
-			c.mu.Lock()
-			assert.Equal(t, step.want, strings.Join(c.actions, " "))
-			c.actions = nil
-			c.mu.Unlock()
-		}
-	})
-}
-
-func TestPagerDuty_ResolvesASecondIncidentThatAFailoverLeftUnrecorded(t *testing.T) {
-	t.Parallel()
-	withChannel(t, state.FormatPagerDuty, func(t *testing.T, c *channel) {
-		serve := func(turns int, names ...string) {
-			for range turns {
-				c.serves("g", names...)
-				c.after(5 * time.Second)
-			}
-		}
-		c.alarms("g", 4)
-		serve(8, "p-1")
-		c.answer(http.StatusOK, time.Hour)
-		serve(1)
-		c.serves("g", "p-1")
-		c.answer(http.StatusOK, 0)
-		c.restart()
-		serve(24, "p-1")
-		serve(2, "p-1", "p-2", "p-3", "p-4")
-		c.mu.Lock()
-		defer c.mu.Unlock()
-		assert.Equal(t, []string{"trigger", "trigger/down", "resolve/down", "resolve"}, c.actions)
-	})
-}
-
 func TestPagerDuty_AnOutageThatIsNoticedInPartsOpensOneIncident(t *testing.T) {
 	t.Parallel()
 	withChannel(t, state.FormatPagerDuty, func(t *testing.T, c *channel) {
@@ -293,6 +261,7 @@ func TestPagerDuty_AnOutageThatIsNoticedInPartsOpensOneIncident(t *testing.T) {
 		said := c.after(5 * time.Minute)
 		assert.Regexp(t, "g is degraded.*g is down", strings.Join(said, " "))
 		assert.Equal(t, []string{"trigger", "trigger"}, c.actions, "the second updates the first")
+		assert.Equal(t, c.keys[0], c.keys[1])
 	})
 }
 
@@ -311,7 +280,7 @@ func TestFollowUp_RemindsUntilTheEndWhichASilenceOnlyDelays(t *testing.T) {
 		const down = "g is down: 1 subscription is without a worker."
 		assert.Equal(t, []string{
 			"1s " + down, "121s Reminder after 2m: " + down, "241s Reminder after 4m: " + down,
-			"660s Resolved in g: no declared or placed subscription is without a worker.",
+			"660s Ended in g after 10 min: 1 subscription was dismissed or removed.",
 		}, c.after(10*time.Minute))
 	})
 }
@@ -327,8 +296,10 @@ func TestDue_AfterARestoreAMessageWaitsForTheWorkers(t *testing.T) {
 		d.BeginTerm(state.SkippedRange{LastSkipped: 20})
 		d.Open(now)
 		d.RecordTerm()
-		a := alarmState{delivery: new(state.Delivery)}
-		assert.Equal(t, want, max(a.notBefore(&d.State).Sub(now), 0))
+		a := alarmState{
+			view: &d.State, delivery: new(state.Delivery), webhook: new(state.Webhook), share: notify.Share{Total: 1},
+		}
+		assert.Equal(t, want, max(a.notBefore().Sub(now), 0))
 	}
 }
 

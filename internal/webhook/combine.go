@@ -53,17 +53,20 @@ func waitingMessages(v *state.State, w *state.Webhook) []*state.Delivery {
 // object to its text, or to the length of the whole. It gets one more chance to share a call when the receiver works
 // again, because an outage can look like a rejection. So does the end of an alarm in a group that is still down,
 // because a headline such as "Resolved in 3 groups" would hide that.
-func (a *alarmState) mayCombine(w *state.Webhook) bool {
-	d := a.delivery
+func (a *alarmState) mayCombine() bool {
+	d, w := a.delivery, a.webhook
 	hasSecondChance := w.FailingSince.IsZero() && d.ExtraAt.IsZero()
-	isStillDown := a.hasEnded() && a.health.Level == health.Down
-	return !a.IsAboutService() && !d.Manual && !isStillDown && (!isRejected(w, d) || hasSecondChance)
+	isStillDown := a.hasEnded() && a.ending() != dropped && a.health.Level == health.Down
+	return !a.IsAboutService() && !d.Manual && !isStillDown && !a.acknowledges() &&
+		(!isRejected(w, d) || hasSecondChance)
 }
 
-// companions returns the other waiting messages that go with this one. They all begin or go on, all remind, or all end.
-func (a *alarmState) companions(w *state.Webhook) (others []*alarmState) {
+// companions returns the other waiting messages that go with this one. They all begin or go on, all remind, or all
+// end in the same way.
+func (a *alarmState) companions() (others []*alarmState) {
+	w := a.webhook
 	room := roomForGroups(w)
-	if room == 0 || !a.mayCombine(w) {
+	if room == 0 || !a.mayCombine() {
 		return nil
 	}
 	for _, d := range waitingMessages(a.view, w) {
@@ -71,8 +74,8 @@ func (a *alarmState) companions(w *state.Webhook) (others []*alarmState) {
 		if d.ID == a.delivery.ID || isEarly || d.Reminder != a.delivery.Reminder {
 			continue
 		}
-		b := alarmStateOf(a.view, d, d.AlarmKey, a.now)
-		if b.hasEnded() != a.hasEnded() || b.notBefore(a.view).After(a.now) || !b.mayCombine(w) || b.isRedundant(w) {
+		b := alarmStateOf(a.view, w, d, a.now)
+		if b.ending() != a.ending() || b.notBefore().After(a.now) || !b.mayCombine() || b.isRedundant() {
 			continue
 		}
 		room -= len(clipName(b.group)) + len(", ")
@@ -88,22 +91,20 @@ func (a *alarmState) companions(w *state.Webhook) (others []*alarmState) {
 }
 
 // resultOfSharedCall returns the record of a call in which a message was a companion.
-func (a *alarmState) resultOfSharedCall(w *state.Webhook, call notify.AttemptResult) *notify.AttemptResult {
+func (a *alarmState) resultOfSharedCall(call notify.AttemptResult) *notify.AttemptResult {
 	d := a.delivery
 	call.ID = d.ID
 	call.EventKey = d.At
 	call.Due = d.NextAttemptAt
 	call.Attempt.Early = d.NextAttemptAt.After(a.now)
-	call.Extra = d.AttemptCount > 0 && w.FailingSince.IsZero()
+	call.Extra = d.AttemptCount > 0 && a.webhook.FailingSince.IsZero()
 	call.Overtaken = nil
-	a.recordSent(&call, w)
+	a.recordSent(&call)
 	return &call
 }
 
-func (a *alarmState) hasEnded() bool { return a.problem.Count == 0 }
-
 // combine turns a message about one alarm into one about several.
-func (m *message) combine(w *state.Webhook, all []*alarmState, dashboard string) {
+func (m *message) combine(all []*alarmState, dashboard string) {
 	slices.SortStableFunc(all, func(a, b *alarmState) int {
 		return cmp.Or(cmp.Compare(b.health.Level, a.health.Level), cmp.Compare(a.group, b.group))
 	})
@@ -113,9 +114,20 @@ func (m *message) combine(w *state.Webhook, all []*alarmState, dashboard string)
 	}
 	groups = slices.Compact(groups)
 	count := spelling.WithCommas(len(groups))
+	m.link = linkTo(dashboard, "") + "alarms"
+	m.group, m.subscriptions, m.worker = "", "", ""
 	switch first := all[0]; {
+	case first.ending() == dropped:
+		slices.Sort(groups)
+		m.lines = []string{
+			"This webhook no longer reports the incidents in " + count + " groups, which may still be open.",
+			"Groups: " + joinSomeNames(groups, len(groups)) + ".",
+		}
+		return
+	case first.ending() == resolved:
+		m.lines = []string{"Resolved in " + count + " groups.", describeMissed(all)}
 	case first.hasEnded():
-		m.lines = []string{"Resolved in " + count + " groups.", describeMissed(w, all)}
+		m.lines = []string{"Ended in " + count + " groups, but not all of their work runs.", describeMissed(all)}
 	case first.delivery.Reminder:
 		m.lines = []string{"Reminder: " + count + " groups still need attention."}
 	default:
@@ -127,15 +139,13 @@ func (m *message) combine(w *state.Webhook, all []*alarmState, dashboard string)
 	}
 	m.lines = append(m.lines, nameByHealth(all[detailed:])...)
 	m.lines = slices.DeleteFunc(m.lines, func(line string) bool { return line == "" })
-	m.link = linkTo(dashboard, "", nil) + "alarms"
-	m.group, m.subscriptions, m.worker = "", "", ""
 }
 
 // describeMissed says how many of the ended alarms a broken webhook was never told about, or returns "".
-func describeMissed(w *state.Webhook, ended []*alarmState) string {
+func describeMissed(all []*alarmState) string {
 	missed := 0
-	for _, a := range ended {
-		if a.wasMissedBy(w) {
+	for _, a := range all {
+		if a.wasMissed() {
 			missed++
 		}
 	}
@@ -147,11 +157,11 @@ func describeMissed(w *state.Webhook, ended []*alarmState) string {
 
 func (a *alarmState) shortLine() string {
 	const longest = 2 * maxMessageName
-	text := a.problem.String()
+	name, level := clipName(a.group), a.health.Level
 	if a.hasEnded() {
-		text = a.health.Reason
+		return fmt.Sprintf("%s is %s: %s. The incident lasted %s.", name, level, clip(a.health.Reason, longest), a.lasted())
 	}
-	return fmt.Sprintf("%s is %s: %s.", clipName(a.group), a.health.Level, clip(text, longest))
+	return fmt.Sprintf("%s is %s: %s.", name, level, clip(a.problem.String(), longest))
 }
 
 // nameByHealth returns lines such as "Also down: a, b." for alarms that are sorted by health and group.

@@ -29,7 +29,7 @@ func TestCombine_WaitingAlarmsAndTheirEndsShareOneMessage(t *testing.T) {
 		require.Len(t, c.texts, 4)
 		assert.Regexp(t, `^7 groups need attention.\ng0 is down: 1 subscription is without a worker: .*\n(.*\n){4}`+
 			`Also down: g5, g6.\n.*/alarms$`, c.texts[1])
-		assert.Regexp(t, `^Resolved in 7 groups.\ng0 is fine`, c.texts[3])
+		assert.Regexp(t, `^Ended in 7 groups, but not all of their work runs.\ng0 is fine.* lasted 1?\d\d s`, c.texts[3])
 		assert.Equal(t, Counts{Delivered: 16}, c.webhook(c.hook.ID).Counts)
 	})
 }
@@ -42,16 +42,19 @@ func TestCombine_ResolvedIsNoHeadlineForAGroupThatIsStillDown(t *testing.T) {
 		c.answer(http.StatusOK, 3*time.Second)
 		c.alarms("first", 1)
 		c.alarmsInMany(3, 1)
+		c.after(15 * time.Minute)
 		c.stall("g0", 0, 1)
 		c.after(5 * time.Minute)
 		c.texts = nil
 		c.alarms("first", 0)
 		c.after(2 * time.Second)
-		c.alarmsInMany(3, 0)
+		c.alarms("g0", 0)
+		c.serves("g1", "p-1")
+		c.serves("g2", "p-1")
 		c.after(time.Minute)
 		all := strings.Join(c.texts, "\n")
 		assert.Contains(t, all, "Resolved in 2 groups.\ng1 is fine")
-		assert.Regexp(t, `Resolved in g0: .*\nThe group is down: 1 subscription is stalled`, all)
+		assert.Regexp(t, `Ended in g0 .*\nThe group is down: 1 subscription is stalled`, all)
 	})
 }
 

@@ -1,6 +1,7 @@
 package webhook
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"net/http"
@@ -57,6 +58,14 @@ func formatOf(name state.Format) Format {
 	return Format{}
 }
 
+// LabelOf returns what people call the receiver of a format.
+func LabelOf(name state.Format) string {
+	if name == state.FormatTemplate {
+		return "Webhook"
+	}
+	return cmp.Or(formatOf(name).Label, string(name))
+}
+
 // composedMessage has the request bodies of one attempt, in order.
 type composedMessage struct {
 	bodies [][]byte
@@ -80,18 +89,18 @@ func compose(v *state.State, w *state.Webhook, d *state.Delivery, dashboard stri
 	if encode == nil {
 		return composedMessage{err: fmt.Errorf("this version cannot send the format %q", w.Format)}
 	}
-	if alarmKey := notify.AlarmKeyOf(w, e.Type, e.Data.Group); !alarmKey.IsZero() {
-		c.alarm = alarmStateOf(v, d, alarmKey, now)
-		if c.alarm.isRedundant(w) {
+	if !d.AlarmKey.IsZero() {
+		c.alarm = alarmStateOf(v, w, d, now)
+		if c.alarm.isRedundant() {
 			return c
 		}
 	}
-	m := newMessage(w, &e, c.alarm, dashboard)
+	m := newMessage(&e, c.alarm, dashboard)
 	if c.alarm != nil {
-		c.companions = c.alarm.companions(w)
+		c.companions = c.alarm.companions()
 	}
 	if c.companions != nil {
-		m.combine(w, append([]*alarmState{c.alarm}, c.companions...), dashboard)
+		m.combine(append([]*alarmState{c.alarm}, c.companions...), dashboard)
 	}
 	for _, payload := range encode(w, m) {
 		var body []byte

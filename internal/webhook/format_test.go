@@ -112,14 +112,16 @@ func TestLines_AnAlarmHasItsCountItsCauseAndALink(t *testing.T) {
 	r := newRig(t, func(o *Options) { o.DashboardURL = "https://c.example/base/?group=x" })
 	r.create(Registration{URL: rc.URL, Format: "Slack"})
 	r.declare("eu/orders", "p-{1..5}")
+	lines := slackLines(t, rc.next(t).body)
+	id := r.events(model.EventSubscriptionUnserved)[0].Data.Incident
 	assert.Equal(t, []string{
 		"eu/orders is down: 5 subscriptions are without a worker.",
 		"Cause: no healthy worker offers this work.",
 		"Subscriptions: p-1, p-2, p-3 and 2 more.", "Running: 0 of 5.",
 		"`coordsvc workload show eu/orders` gives the reason for each subscription.",
 
-		"<https://c.example/base/groups?group=eu%2Forders|Open the dashboard>",
-	}, slackLines(t, rc.next(t).body))
+		"<https://c.example/base/incidents/" + id + "|Open the dashboard>",
+	}, lines)
 }
 
 func slackLines(t *testing.T, body []byte) (lines []string) {

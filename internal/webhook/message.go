@@ -6,11 +6,9 @@ import (
 	"net/url"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/model/spelling"
-	"github.com/coordsvc/coordsvc/internal/state"
 )
 
 // message is a human-readable notification, before it is encoded for a chat or paging service.
@@ -18,7 +16,7 @@ type message struct {
 	lines []string
 	link  string
 	event *model.Event
-	// alarm is the alarm that the message is about, or nil.
+	// alarm is the incident that the message is about, or nil.
 	alarm *alarmState
 	// The remaining fields fill a template's placeholders. status is "firing" or "resolved" for an alarm, and otherwise
 	// "info".
@@ -28,33 +26,25 @@ type message struct {
 
 const statusFiring, statusResolved = "firing", "resolved"
 
-func newMessage(w *state.Webhook, e *model.Event, a *alarmState, dashboard string) *message {
-	m := &message{link: linkTo(dashboard, e.Data.Group, a), event: e, alarm: a, group: e.Data.Group}
-	m.key = "coordsvc/" + e.ID
-	if a != nil {
-		m.key = a.key(w)
-	}
+func newMessage(e *model.Event, a *alarmState, dashboard string) *message {
+	m := &message{link: linkTo(dashboard, e.Data.Group), event: e, alarm: a, group: e.Data.Group}
 	switch {
 	case a == nil:
 		names := e.Data.SubscriptionNames()
-		m.lines = eventLines(e)
+		m.lines, m.key = eventLines(e), "coordsvc/"+e.ID
 		m.kind, m.status = e.Type, "info"
 		m.subscriptions, m.worker = joinSomeNames(names, len(names)), e.Data.InstanceID
-	case a.problem.Count == 0:
-		m.lines = append(a.resolvedLines(), a.missedLine(w))
+	case a.hasEnded():
 		m.kind, m.status = a.Ended, statusResolved
+	case a.IsAboutWorkers():
+		m.kind, m.status, m.worker = a.Raised, statusFiring, a.names()
 	default:
-		names := a.NewestNames(a.view, a.group, namesInMessage)
-		var named string
-		if len(names) > 0 {
-			named = joinSomeNames(names, max(a.problem.Count, len(names)))
-		}
-		m.lines = a.lines(named)
-		m.kind, m.status = a.Raised, statusFiring
-		if a.IsAboutWorkers() {
-			m.worker = named
-		} else {
-			m.subscriptions = named
+		m.kind, m.status, m.subscriptions = a.Raised, statusFiring, a.names()
+	}
+	if a != nil {
+		m.lines, m.key = a.lines(), a.key()
+		if a.view.Incidents.Get(a.incident.ID) != nil {
+			m.link = linkTo(dashboard, "") + "incidents/" + a.incident.ID
 		}
 	}
 	m.lines = slices.DeleteFunc(m.lines, func(line string) bool { return line == "" })
@@ -68,98 +58,14 @@ const (
 	namesInMessage   = 3
 )
 
-// linkTo returns the URL of the dashboard page that is most relevant to a message. a may be nil.
-func linkTo(dashboard, group string, a *alarmState) string {
+// linkTo returns the URL of a group's page, or of the dashboard's root for "".
+func linkTo(dashboard, group string) string {
 	base, _, _ := strings.Cut(dashboard, "?") // a URL copied from a browser may have a query
 	link := strings.TrimSuffix(base, "/") + "/"
-	switch {
-	case group == "":
+	if group == "" {
 		return link
-	case a != nil && a.problem.Rollout > 0:
-		return fmt.Sprintf("%srollouts/%d?group=%s", link, a.problem.Rollout, url.QueryEscape(group))
 	}
 	return link + "groups?group=" + url.QueryEscape(group)
-}
-
-func (a *alarmState) resolvedLines() []string {
-	switch {
-	case a.IsAboutService() && a.group != "": // another team's webhook may still be broken
-		return []string{fmt.Sprintf("Resolved for the team of %s: %s.", clipName(a.group), a.Resolved)}
-	case a.IsAboutService():
-		return []string{"Resolved: " + a.Resolved + "."}
-	}
-	return []string{
-		fmt.Sprintf("Resolved in %s: %s.", clipName(a.group), a.Resolved),
-		fmt.Sprintf("The group is %s: %s.", a.health.Level, clip(a.health.Reason, maxMessageDetail)),
-	}
-}
-
-// wasMissedBy reports whether a broken webhook has not been told that an alarm began.
-func (a *alarmState) wasMissedBy(w *state.Webhook) bool {
-	return w.Broken() && a.lastSentCount == 0 && a.delivery.EventType == a.Raised
-}
-
-// missedLine says that a broken webhook has missed the beginning of an alarm that has ended, or returns "".
-func (a *alarmState) missedLine(w *state.Webhook) string {
-	if !a.wasMissedBy(w) {
-		return ""
-	}
-	return fmt.Sprintf("This webhook was failing, so it missed the alarm %s that began at %s.", a.Raised,
-		a.delivery.EventTimestamp.Format(time.RFC3339))
-}
-
-// lines returns the lines of a message about an alarm: the group's health, the count, the commonest cause and a few
-// names.
-func (a *alarmState) lines(names string) []string {
-	t := &a.problem
-	var reminder string
-	if a.delivery.Reminder {
-		lasted := strings.TrimSuffix(a.now.Sub(t.Since).Round(time.Minute).String(), "0s")
-		reminder = "Reminder after " + lasted + ": "
-	}
-	if a.IsAboutService() {
-		return []string{reminder + t.What, clip(t.Cause, 2*maxMessageDetail), t.Advice}
-	}
-	switch {
-	case names == "":
-	case a.IsAboutWorkers():
-		names = "Workers: " + names + "."
-	default:
-		names = "Subscriptions: " + names + "."
-	}
-	// The alarms of one outage are raised one by one, so the first message may count only a few.
-	var working string
-	if a.health.Total > 0 {
-		working = fmt.Sprintf("Running: %s of %s.",
-			spelling.WithCommas(a.health.Running()), spelling.WithCommas(a.health.Total))
-	}
-	if n := a.health.Tally[state.RowHandingOver]; n > 0 {
-		working += " Handing over: " + spelling.WithCommas(n) + "."
-	}
-	if n := a.health.Tally[state.RowIdle]; n > 0 {
-		working += " Idle: " + spelling.WithCommas(n) + "."
-	}
-	return []string{
-		fmt.Sprintf("%s%s is %s: %s.", reminder, clipName(a.group), a.health.Level,
-			clip(t.What, 2*maxMessageName)),
-		a.newsLine(),
-		"Cause: " + clip(t.Cause, 2*maxMessageDetail) + ".",
-		names,
-		working,
-		clip(t.Advice, 2*maxMessageDetail),
-	}
-}
-
-// newsLine returns a line that names what has failed since the last message, or "".
-func (a *alarmState) newsLine() string {
-	news := state.Without(a.newNames(), []string{""})
-	if len(news) == 0 {
-		return ""
-	}
-	if len(news) > namesInMessage {
-		return "New: " + joinSomeNames(news[:namesInMessage], namesInMessage) + " and more."
-	}
-	return "New: " + joinSomeNames(news, len(news)) + "."
 }
 
 // eventLines returns the text for an event that neither raises nor ends an alarm. The second line may be empty.

@@ -1,6 +1,7 @@
 package webhook
 
 import (
+	"fmt"
 	"net/http"
 	"testing"
 	"time"
@@ -27,18 +28,20 @@ func TestAlarmState_AFailureThatReplacesAnotherIsNews(t *testing.T) {
 func TestCatchUpWebhooks_AChatGetsWhatItHasMissed(t *testing.T) {
 	t.Parallel()
 	const down = "g is down: 1 subscription is without a worker."
-	const ended = "Resolved in g: no declared or placed subscription is without a worker."
+	ended := func(at, lasted int) string {
+		return fmt.Sprintf("%ds Ended in g after %d s: 1 subscription was dismissed or removed.", at, lasted)
+	}
 	for name, tt := range map[string]struct {
 		// before and during are the numbers of alarms before the chat is disabled, and meanwhile.
 		before, during int
 		change         Patch
 		want           []string
 	}{
-		"an alarm": {0, 1, Patch{}, []string{"20s " + down, "30s " + ended}},
-		"an end":   {1, 0, Patch{}, []string{"1s " + down, "20s " + ended}},
-		"nothing":  {1, 1, Patch{}, []string{"1s " + down, "30s " + ended}},
+		"an alarm": {0, 1, Patch{}, []string{"20s " + down, ended(30, 20)}},
+		"an end":   {1, 0, Patch{}, []string{"1s " + down, ended(20, 10)}},
+		"nothing":  {1, 1, Patch{}, []string{"1s " + down, ended(30, 30)}},
 		"a new receiver": {
-			1, 1, Patch{URL: new("http://127.0.0.1:9/new")}, []string{"1s " + down, "20s " + down, "30s " + ended},
+			1, 1, Patch{URL: new("http://127.0.0.1:9/new")}, []string{"1s " + down, "20s " + down, ended(30, 30)},
 		},
 	} {
 		withChannel(t, state.FormatSlack, func(t *testing.T, c *channel) {

@@ -10,31 +10,28 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// pagerDuty encodes a message as events for PagerDuty's Events API v2. A group has one alert for each kind of alarm, so
-// that an outage pages once. The events reflect the current state, so a late retry neither reopens an alert nor
-// resolves a later one.
-//
-// An acknowledged alert does not page again, so a group that goes from degraded to down gets a second alert.
+// pagerDuty encodes a message as events for PagerDuty's Events API v2. An incident has one alert, so that it pages once.
+// The events reflect the current state, so a late retry does not reopen the alert.
 func pagerDuty(w *state.Webhook, m *message) (events []any) {
 	e := m.event
 	alarm := m.alarm
 	if alarm == nil { // a test message
 		key := "coordsvc/" + e.ID
 		payload := object{"severity": "info", "class": e.Type, "custom_details": e.Data}
-		return []any{trigger(w, key, m, payload), resolve(w, key)}
+		return []any{trigger(w, key, m, payload), setState(w, key, "resolve")}
 	}
-	key := alarm.key(w)
-	second := key + "/down"
-	switch {
-	case alarm.problem.Count == 0:
-		events = append(events, resolve(w, key))
-	case alarm.needsSecondIncident():
-		return []any{trigger(w, second, m, alertOf(m))}
-	case alarm.hasGrown() || alarm.mustRepeat():
-		events = append(events, trigger(w, key, m, alertOf(m)))
+	if alarm.hasEnded() {
+		if state.InheritedKind(alarm.incident.ID) != "" { // its release opened a second alert when the group went down
+			events = append(events, setState(w, m.key+"/down", "resolve"))
+		}
+		return append(events, setState(w, m.key, "resolve"))
 	}
-	if alarm.resolvesSecondIncident() {
-		events = append(events, resolve(w, second))
+	triggers := alarm.hasGrown() || alarm.mustRepeat() || !alarm.acknowledges()
+	if triggers {
+		events = append(events, trigger(w, m.key, m, alertOf(m)))
+	}
+	if alarm.acknowledges() {
+		events = append(events, setState(w, m.key, "acknowledge"))
 	}
 	return events
 }
@@ -48,7 +45,7 @@ func alertOf(m *message) object {
 		Advice string `json:"advice,omitempty"`
 	}{m.event.Data, alarm.problem.Count, alarm.problem.Advice}
 	if m.event.Type != alarm.Raised {
-		details.EventData = model.EventData{Group: alarm.group, Epoch: m.event.Data.Epoch}
+		details.EventData = model.EventData{Group: alarm.group, Incident: alarm.incident.ID, Epoch: m.event.Data.Epoch}
 	}
 	return object{"severity": "critical", "class": alarm.Raised, "group": alarm.group, "custom_details": details}
 }
@@ -64,8 +61,8 @@ func trigger(w *state.Webhook, key string, m *message, payload object) object {
 	}
 }
 
-func resolve(w *state.Webhook, key string) object {
-	return object{"routing_key": w.RoutingKey, "event_action": "resolve", "dedup_key": key}
+func setState(w *state.Webhook, key, action string) object {
+	return object{"routing_key": w.RoutingKey, "event_action": action, "dedup_key": key}
 }
 
 // routingKeyLength is the length of a PagerDuty integration key.

@@ -146,7 +146,7 @@ func (c *scheduler) nextOf(unsent iter.Seq[string], ranks ...state.Rank) (next *
 		return t != nil || passed%maxPassed == 0
 	}
 	for eventKey := range unsent {
-		isMessage := c.w.Format != "" && c.v.Unsent.IsAboutAlarm(eventKey)
+		isMessage := c.w.Format != "" && !c.v.Unsent.AlarmKeyOf(eventKey).IsZero()
 		if !isMessage && offer(notify.FirstDelivery(c.v, c.w.ID, eventKey)) {
 			break
 		}

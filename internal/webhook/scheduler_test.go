@@ -342,7 +342,7 @@ func TestTrimLog_KeepsTheLastMessageAboutAnOpenAlarm(t *testing.T) {
 		c.alarms("g", 0)
 		c.after(5 * time.Second)
 		endSilence()
-		assert.Contains(t, strings.Join(c.after(time.Minute), "\n"), "Resolved in g")
+		assert.Contains(t, strings.Join(c.after(time.Minute), "\n"), "Ended in g")
 	})
 }
 

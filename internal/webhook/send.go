@@ -102,7 +102,7 @@ func (s *sender) start(ctx context.Context, v *state.State) time.Duration {
 		return wait
 	}
 	for _, w := range v.Webhooks.All() {
-		if w.Deleted || w.Format != state.FormatPing && notify.CountPending(v, w.ID) == 0 {
+		if !w.Sends() || w.Format != state.FormatPing && notify.CountPending(v, w.ID) == 0 {
 			continue
 		}
 		for s.hasRoom(w) {
@@ -183,7 +183,7 @@ func (s *sender) attempt(ctx context.Context, chosenIn *state.State, w *state.We
 		current := v.Webhooks.Get(w.ID)
 		_, leads := s.e.opts.Elector.Fence()
 		if !leads || v.Deliveries.Get(t.ID) != stored ||
-			current == nil || current.Deleted || current.Enabled != w.Enabled || current.URLNumber != w.URLNumber {
+			!current.Sends() || current.Enabled != w.Enabled || current.URLNumber != w.URLNumber {
 			s.done <- attemptResult{webhook: w.ID, id: t.ID}
 			return
 		}
@@ -237,11 +237,11 @@ func (e *Webhooks) attempt(ctx context.Context, w *state.Webhook, t *sendStep) a
 	result.Skipped = v.success && len(c.bodies) == 0
 	result.Jitter = e.opts.Random()
 	if c.alarm != nil {
-		c.alarm.recordSent(result, w)
+		c.alarm.recordSent(result)
 	}
 	var recorded sync.WaitGroup // side by side, so that they share a ledger entry
 	for _, other := range c.companions {
-		own := other.resultOfSharedCall(w, *result)
+		own := other.resultOfSharedCall(*result)
 		recorded.Go(func() { e.record(ctx, own) })
 	}
 	e.record(ctx, result)

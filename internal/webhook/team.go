@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/rules/notify"
 	"github.com/coordsvc/coordsvc/internal/rules/quota"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
@@ -73,6 +74,9 @@ func (e *Webhooks) put(d *state.Draft, w *state.Webhook) error {
 		w.NewReceiver = w.NewReceiver || moved
 		w.Behind = w.Behind || moved || old == nil || !old.Enabled || !slices.Equal(old.Groups, w.Groups) ||
 			!slices.Equal(old.GroupPatterns, w.GroupPatterns) || !slices.Equal(old.EventTypes, w.EventTypes)
+	}
+	if old != nil && (w.Deleted || old.RoutingKey != w.RoutingKey) {
+		notify.BeginFarewell(d, old)
 	}
 	d.PutWebhook(w)
 	return nil

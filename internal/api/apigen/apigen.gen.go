@@ -437,6 +437,24 @@ type AcceptRequest struct {
 	Pattern string `json:"pattern"`
 }
 
+// AcknowledgeRequest defines model for AcknowledgeRequest.
+type AcknowledgeRequest struct {
+	// Note What you are doing, for the chats and the record.
+	Note *string `json:"note,omitempty"`
+}
+
+// Acknowledgement Who is working on an incident.
+type Acknowledgement struct {
+	// At When the incident was acknowledged.
+	At time.Time `json:"at"`
+
+	// By The name of the token or the person, if the service has tokens.
+	By *string `json:"by"`
+
+	// Note What they have said.
+	Note *string `json:"note"`
+}
+
 // AcquireRequest defines model for AcquireRequest.
 type AcquireRequest struct {
 	// Group The election's group, unless the query names one.
@@ -1034,6 +1052,9 @@ type EventData struct {
 	// Incarnations In `peer.id_conflict`.
 	Incarnations *[]string `json:"incarnations,omitempty"`
 
+	// Incident The id of the incident, in an event that raises or ends an alarm.
+	Incident *string `json:"incident,omitempty"`
+
 	// InstanceID The event's worker. In `orphan.*`, it is the worker that left, or null.
 	InstanceID *string `json:"instance_id,omitempty"`
 
@@ -1422,6 +1443,9 @@ type GroupSummary struct {
 	OpenOrphans int        `json:"open_orphans"`
 	Peers       PeerCounts `json:"peers"`
 
+	// Reliability How reliable a group was. A group has it only if the request had `reliability_days`.
+	Reliability *Reliability `json:"reliability,omitempty"`
+
 	// Rollouts The newest first. Present only if the request has `with_rollouts`.
 	Rollouts *[]RolloutRecord `json:"rollouts,omitempty"`
 
@@ -1693,6 +1717,123 @@ type ImportRequest struct {
 
 	// Subscriptions Some or all of the export's.
 	Subscriptions []ExportedSubscription `json:"subscriptions"`
+}
+
+// Incident One occasion on which a group needed a person.
+type Incident struct {
+	// Acknowledgement Who is working on an incident.
+	Acknowledgement *Acknowledgement `json:"acknowledgement,omitempty"`
+
+	// Alarms The types of the events that have raised its alarms.
+	Alarms []string `json:"alarms"`
+
+	// Cause The cause of what `summary` says.
+	Cause *string `json:"cause"`
+
+	// DurationSeconds The time from `stopped_at` until the end, or until now.
+	DurationSeconds float64 `json:"duration_seconds"`
+
+	// EndedAt When it ended, or null.
+	EndedAt *time.Time `json:"ended_at"`
+
+	// Error The first error that a worker has reported.
+	Error *string `json:"error"`
+
+	// Findings What was wrong each time that it gained alarms, the oldest first. At most ten are kept.
+	Findings []IncidentFinding `json:"findings"`
+
+	// Group The group, or null if the incident is about coordsvc itself.
+	Group *string `json:"group"`
+
+	// ID The id, which the events of its alarms have as `incident`.
+	ID string `json:"id"`
+
+	// Messages The calls to chats and pagers, the oldest first.
+	Messages []IncidentMessage `json:"messages"`
+
+	// OpenedAt When its first alarm was raised.
+	OpenedAt time.Time `json:"opened_at"`
+
+	// Outcome How it has ended, in words. It is null until then.
+	Outcome *string `json:"outcome"`
+
+	// Rollout The rollout that was under way when the incident began, or had ended within the hour before.
+	Rollout *IncidentRollout `json:"rollout,omitempty"`
+
+	// State `open`, `resolved` if all its work ran again at the end, or else `ended`.
+	State string `json:"state"`
+
+	// StoppedAt When the trouble began.
+	StoppedAt time.Time `json:"stopped_at"`
+
+	// SubscriptionCount How many subscriptions it has had.
+	SubscriptionCount int `json:"subscription_count"`
+
+	// Subscriptions Its first 20 subscriptions.
+	Subscriptions []string `json:"subscriptions"`
+
+	// Summary What is wrong now. After the end, what was wrong first.
+	Summary string `json:"summary"`
+}
+
+// IncidentFinding defines model for IncidentFinding.
+type IncidentFinding struct {
+	// At When the alarms were raised.
+	At time.Time `json:"at"`
+
+	// Cause Its cause.
+	Cause *string `json:"cause"`
+
+	// Summary What was wrong.
+	Summary string `json:"summary"`
+
+	// Type The type of their event.
+	Type string `json:"type"`
+}
+
+// IncidentList defines model for IncidentList.
+type IncidentList struct {
+	// Items The incidents of this page.
+	Items []Incident `json:"items"`
+
+	// NextCursor Pass it as `cursor` for the next page; null on the last.
+	NextCursor *string `json:"next_cursor"`
+
+	// Total How many incidents the filters match.
+	Total int `json:"total"`
+}
+
+// IncidentMessage defines model for IncidentMessage.
+type IncidentMessage struct {
+	// At When the call ended.
+	At time.Time `json:"at"`
+
+	// Format The format of the webhook, such as `pagerduty`.
+	Format *string `json:"format"`
+
+	// Kind `alarm`, `update`, `reminder`, `acknowledgement` or `end`.
+	Kind string `json:"kind"`
+
+	// Repeats How many later calls were the same, and are not listed.
+	Repeats int `json:"repeats"`
+
+	// Result `delivered`, `failed`, or `silenced` if a silence has prevented all calls.
+	Result string `json:"result"`
+
+	// WebhookID The webhook. A team sees only its own.
+	WebhookID *string `json:"webhook_id"`
+
+	// WebhookName Its name, if it has one and the caller may see it.
+	WebhookName *string `json:"webhook_name"`
+}
+
+// IncidentRollout The rollout that was under way when the incident began, or had ended within the hour before.
+type IncidentRollout struct {
+	// BeganAt When it began.
+	BeganAt time.Time `json:"began_at"`
+
+	// Version Its new version.
+	Version *string `json:"version"`
 }
 
 // Intent The reason for a shutdown, from least to most urgent.
@@ -2409,6 +2550,27 @@ type RejectedHeartbeat struct {
 	// `too-large` (413), `unsupported-media-type` (415), `invalid` (422), `limit-reached` (429), `internal` (500),
 	// `unavailable` (503). More may be added. docs/errors.md has the causes, and whether to retry.
 	Problem Problem `json:"problem"`
+}
+
+// Reliability How reliable a group was. A group has it only if the request had `reliability_days`.
+type Reliability struct {
+	// Incidents How many incidents have opened in the period.
+	Incidents int `json:"incidents"`
+
+	// MeasuredIncidents How many of the incidents have ended, and are still stored.
+	MeasuredIncidents int `json:"measured_incidents"`
+
+	// MedianDurationSeconds The median duration of the measured incidents.
+	MedianDurationSeconds *float64 `json:"median_duration_seconds"`
+
+	// OutageSeconds The outages of all its subscriptions, added up.
+	OutageSeconds float64 `json:"outage_seconds"`
+
+	// ShareWithoutOutage The share of its subscriptions' time without an outage, from 0 to 1. It is null if nothing had to run.
+	ShareWithoutOutage *float64 `json:"share_without_outage"`
+
+	// Since When the period begins. That is later than asked for if the group is younger.
+	Since time.Time `json:"since"`
 }
 
 // Remedied defines model for Remedied.
@@ -3774,6 +3936,9 @@ type ListGroupsParams struct {
 	// WithRollouts If true, each group has its `rollouts`.
 	WithRollouts *bool `form:"with_rollouts,omitempty" json:"with_rollouts,omitempty"`
 
+	// ReliabilityDays If given, each group has its `reliability` on so many days in UTC, including today.
+	ReliabilityDays *int `form:"reliability_days,omitempty" json:"reliability_days,omitempty"`
+
 	// Limit The most records in a page.
 	Limit *Limit `form:"limit,omitempty" json:"limit,omitempty"`
 
@@ -3802,6 +3967,27 @@ type PostHeldHeartbeatParams struct {
 	// Prefer With `return=minimal`, the response may leave out a long `serve` list that has not changed since `seen`.
 	// It then has only the list's new `revision`, which the worker must send as `follows`.
 	Prefer *string `json:"Prefer,omitempty"`
+}
+
+// ListIncidentsParams defines parameters for ListIncidents.
+type ListIncidentsParams struct {
+	// Group Only this group; all groups when absent.
+	Group *GroupFilter `form:"group,omitempty" json:"group,omitempty"`
+
+	// Open If true, only open incidents. If false, only those that have ended.
+	Open *bool `form:"open,omitempty" json:"open,omitempty"`
+
+	// Since Only incidents that had not ended before this time, in the form of RFC 3339.
+	Since *string `form:"since,omitempty" json:"since,omitempty"`
+
+	// Until Only incidents that began before this time.
+	Until *string `form:"until,omitempty" json:"until,omitempty"`
+
+	// Limit The most records in a page.
+	Limit *Limit `form:"limit,omitempty" json:"limit,omitempty"`
+
+	// Cursor `next_cursor` of the previous page.
+	Cursor *Cursor `form:"cursor,omitempty" json:"cursor,omitempty"`
 }
 
 // GetOrphanedSubscriptionsParams defines parameters for GetOrphanedSubscriptions.
@@ -4091,6 +4277,9 @@ type PostHeartbeatBatchJSONRequestBody = HeartbeatBatchRequest
 // PostHeldHeartbeatJSONRequestBody defines body for PostHeldHeartbeat for application/json ContentType.
 type PostHeldHeartbeatJSONRequestBody = HeartbeatRequest
 
+// AcknowledgeIncidentJSONRequestBody defines body for AcknowledgeIncident for application/json ContentType.
+type AcknowledgeIncidentJSONRequestBody = AcknowledgeRequest
+
 // PostNodeTerminationJSONRequestBody defines body for PostNodeTermination for application/json ContentType.
 type PostNodeTerminationJSONRequestBody = NodeTermination
 
@@ -4282,6 +4471,15 @@ type ServerInterface interface {
 	// PostHeldHeartbeat Send a heartbeat, and wait for changes
 	// (POST /v1/heartbeats/held)
 	PostHeldHeartbeat(ctx echo.Context, params PostHeldHeartbeatParams) error
+	// ListIncidents List incidents
+	// (GET /v1/incidents)
+	ListIncidents(ctx echo.Context, params ListIncidentsParams) error
+	// GetIncident Get an incident
+	// (GET /v1/incidents/{id})
+	GetIncident(ctx echo.Context, id IDPath) error
+	// AcknowledgeIncident Acknowledge an incident
+	// (POST /v1/incidents/{id}/ack)
+	AcknowledgeIncident(ctx echo.Context, id IDPath) error
 	// PostNodeTermination Drain the workers of a node that AWS terminates
 	// (POST /v1/integrations/aws-nth)
 	PostNodeTermination(ctx echo.Context) error
@@ -5167,6 +5365,13 @@ func (w *ServerInterfaceWrapper) ListGroups(ctx echo.Context) error {
 		return echo.NewHTTPError(http.StatusBadRequest, fmt.Sprintf("Invalid format for parameter with_rollouts: %s", err))
 	}
 
+	// ------------- Optional query parameter "reliability_days" -------------
+
+	err = runtime.BindQueryParameterWithOptions("form", true, false, "reliability_days", ctx.QueryParams(), &params.ReliabilityDays, runtime.BindQueryParameterOptions{Type: "integer", Format: ""})
+	if err != nil {
+		return echo.NewHTTPError(http.StatusBadRequest, fmt.Sprintf("Invalid format for parameter reliability_days: %s", err))
+	}
+
 	// ------------- Optional query parameter "limit" -------------
 
 	err = runtime.BindQueryParameterWithOptions("form", true, false, "limit", ctx.QueryParams(), &params.Limit, runtime.BindQueryParameterOptions{Type: "integer", Format: ""})
@@ -5323,6 +5528,91 @@ func (w *ServerInterfaceWrapper) PostHeldHeartbeat(ctx echo.Context) error {
 
 	// Invoke the callback with all the unmarshaled arguments
 	err = w.Handler.PostHeldHeartbeat(ctx, params)
+	return err
+}
+
+// ListIncidents converts echo context to params.
+func (w *ServerInterfaceWrapper) ListIncidents(ctx echo.Context) error {
+	var err error
+
+	// Parameter object where we will unmarshal all parameters from the context
+	var params ListIncidentsParams
+	// ------------- Optional query parameter "group" -------------
+
+	err = runtime.BindQueryParameterWithOptions("form", true, false, "group", ctx.QueryParams(), &params.Group, runtime.BindQueryParameterOptions{Type: "string", Format: ""})
+	if err != nil {
+		return echo.NewHTTPError(http.StatusBadRequest, fmt.Sprintf("Invalid format for parameter group: %s", err))
+	}
+
+	// ------------- Optional query parameter "open" -------------
+
+	err = runtime.BindQueryParameterWithOptions("form", true, false, "open", ctx.QueryParams(), &params.Open, runtime.BindQueryParameterOptions{Type: "boolean", Format: ""})
+	if err != nil {
+		return echo.NewHTTPError(http.StatusBadRequest, fmt.Sprintf("Invalid format for parameter open: %s", err))
+	}
+
+	// ------------- Optional query parameter "since" -------------
+
+	err = runtime.BindQueryParameterWithOptions("form", true, false, "since", ctx.QueryParams(), &params.Since, runtime.BindQueryParameterOptions{Type: "string", Format: ""})
+	if err != nil {
+		return echo.NewHTTPError(http.StatusBadRequest, fmt.Sprintf("Invalid format for parameter since: %s", err))
+	}
+
+	// ------------- Optional query parameter "until" -------------
+
+	err = runtime.BindQueryParameterWithOptions("form", true, false, "until", ctx.QueryParams(), &params.Until, runtime.BindQueryParameterOptions{Type: "string", Format: ""})
+	if err != nil {
+		return echo.NewHTTPError(http.StatusBadRequest, fmt.Sprintf("Invalid format for parameter until: %s", err))
+	}
+
+	// ------------- Optional query parameter "limit" -------------
+
+	err = runtime.BindQueryParameterWithOptions("form", true, false, "limit", ctx.QueryParams(), &params.Limit, runtime.BindQueryParameterOptions{Type: "integer", Format: ""})
+	if err != nil {
+		return echo.NewHTTPError(http.StatusBadRequest, fmt.Sprintf("Invalid format for parameter limit: %s", err))
+	}
+
+	// ------------- Optional query parameter "cursor" -------------
+
+	err = runtime.BindQueryParameterWithOptions("form", true, false, "cursor", ctx.QueryParams(), &params.Cursor, runtime.BindQueryParameterOptions{Type: "string", Format: ""})
+	if err != nil {
+		return echo.NewHTTPError(http.StatusBadRequest, fmt.Sprintf("Invalid format for parameter cursor: %s", err))
+	}
+
+	// Invoke the callback with all the unmarshaled arguments
+	err = w.Handler.ListIncidents(ctx, params)
+	return err
+}
+
+// GetIncident converts echo context to params.
+func (w *ServerInterfaceWrapper) GetIncident(ctx echo.Context) error {
+	var err error
+	// ------------- Path parameter "id" -------------
+	var id IDPath
+
+	err = runtime.BindStyledParameterWithOptions("simple", "id", ctx.Param("id"), &id, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationPath, Explode: false, Required: true, Type: "string", Format: "", ValueIsUnescaped: ctx.Request().URL.RawPath == ""})
+	if err != nil {
+		return echo.NewHTTPError(http.StatusBadRequest, fmt.Sprintf("Invalid format for parameter id: %s", err))
+	}
+
+	// Invoke the callback with all the unmarshaled arguments
+	err = w.Handler.GetIncident(ctx, id)
+	return err
+}
+
+// AcknowledgeIncident converts echo context to params.
+func (w *ServerInterfaceWrapper) AcknowledgeIncident(ctx echo.Context) error {
+	var err error
+	// ------------- Path parameter "id" -------------
+	var id IDPath
+
+	err = runtime.BindStyledParameterWithOptions("simple", "id", ctx.Param("id"), &id, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationPath, Explode: false, Required: true, Type: "string", Format: "", ValueIsUnescaped: ctx.Request().URL.RawPath == ""})
+	if err != nil {
+		return echo.NewHTTPError(http.StatusBadRequest, fmt.Sprintf("Invalid format for parameter id: %s", err))
+	}
+
+	// Invoke the callback with all the unmarshaled arguments
+	err = w.Handler.AcknowledgeIncident(ctx, id)
 	return err
 }
 
@@ -6983,6 +7273,9 @@ func RegisterHandlersWithOptions(router EchoRouter, si ServerInterface, options 
 	router.POST(options.BaseURL+"/v1/heartbeats", wrapper.PostHeartbeat, options.OperationMiddlewares["postHeartbeat"]...)
 	router.POST(options.BaseURL+"/v1/heartbeats/batch", wrapper.PostHeartbeatBatch, options.OperationMiddlewares["postHeartbeatBatch"]...)
 	router.POST(options.BaseURL+"/v1/heartbeats/held", wrapper.PostHeldHeartbeat, options.OperationMiddlewares["postHeldHeartbeat"]...)
+	router.GET(options.BaseURL+"/v1/incidents", wrapper.ListIncidents, options.OperationMiddlewares["listIncidents"]...)
+	router.GET(options.BaseURL+"/v1/incidents/:id", wrapper.GetIncident, options.OperationMiddlewares["getIncident"]...)
+	router.POST(options.BaseURL+"/v1/incidents/:id/ack", wrapper.AcknowledgeIncident, options.OperationMiddlewares["acknowledgeIncident"]...)
 	router.POST(options.BaseURL+"/v1/integrations/aws-nth", wrapper.PostNodeTermination, options.OperationMiddlewares["postNodeTermination"]...)
 	router.GET(options.BaseURL+"/v1/leader", wrapper.GetLeader, options.OperationMiddlewares["getLeader"]...)
 	router.POST(options.BaseURL+"/v1/leader/handoff", wrapper.HandOffLeadership, options.OperationMiddlewares["handOffLeadership"]...)
@@ -8057,6 +8350,73 @@ type PostHeldHeartbeatResponseObject interface {
 type PostHeldHeartbeat200JSONResponse HeartbeatReply
 
 func (response PostHeldHeartbeat200JSONResponse) VisitPostHeldHeartbeatResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := runtime.JSONMarshalWrite(&buf, response); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/json")
+	w.WriteHeader(200)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type ListIncidentsRequestObject struct {
+	Params ListIncidentsParams
+}
+
+type ListIncidentsResponseObject interface {
+	VisitListIncidentsResponse(w http.ResponseWriter) error
+}
+
+type ListIncidents200JSONResponse IncidentList
+
+func (response ListIncidents200JSONResponse) VisitListIncidentsResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := runtime.JSONMarshalWrite(&buf, response); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/json")
+	w.WriteHeader(200)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type GetIncidentRequestObject struct {
+	ID IDPath `json:"id"`
+}
+
+type GetIncidentResponseObject interface {
+	VisitGetIncidentResponse(w http.ResponseWriter) error
+}
+
+type GetIncident200JSONResponse Incident
+
+func (response GetIncident200JSONResponse) VisitGetIncidentResponse(w http.ResponseWriter) error {
+
+	var buf bytes.Buffer
+	if err := runtime.JSONMarshalWrite(&buf, response); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/json")
+	w.WriteHeader(200)
+	_, err := buf.WriteTo(w)
+	return err
+}
+
+type AcknowledgeIncidentRequestObject struct {
+	ID   IDPath `json:"id"`
+	Body *AcknowledgeIncidentJSONRequestBody
+}
+
+type AcknowledgeIncidentResponseObject interface {
+	VisitAcknowledgeIncidentResponse(w http.ResponseWriter) error
+}
+
+type AcknowledgeIncident200JSONResponse Incident
+
+func (response AcknowledgeIncident200JSONResponse) VisitAcknowledgeIncidentResponse(w http.ResponseWriter) error {
 
 	var buf bytes.Buffer
 	if err := runtime.JSONMarshalWrite(&buf, response); err != nil {
@@ -9837,6 +10197,15 @@ type StrictServerInterface interface {
 	// PostHeldHeartbeat Send a heartbeat, and wait for changes
 	// (POST /v1/heartbeats/held)
 	PostHeldHeartbeat(ctx context.Context, request PostHeldHeartbeatRequestObject) (PostHeldHeartbeatResponseObject, error)
+	// ListIncidents List incidents
+	// (GET /v1/incidents)
+	ListIncidents(ctx context.Context, request ListIncidentsRequestObject) (ListIncidentsResponseObject, error)
+	// GetIncident Get an incident
+	// (GET /v1/incidents/{id})
+	GetIncident(ctx context.Context, request GetIncidentRequestObject) (GetIncidentResponseObject, error)
+	// AcknowledgeIncident Acknowledge an incident
+	// (POST /v1/incidents/{id}/ack)
+	AcknowledgeIncident(ctx context.Context, request AcknowledgeIncidentRequestObject) (AcknowledgeIncidentResponseObject, error)
 	// PostNodeTermination Drain the workers of a node that AWS terminates
 	// (POST /v1/integrations/aws-nth)
 	PostNodeTermination(ctx context.Context, request PostNodeTerminationRequestObject) (PostNodeTerminationResponseObject, error)
@@ -11057,6 +11426,107 @@ func (sh *strictHandler) PostHeldHeartbeat(ctx echo.Context, params PostHeldHear
 		return err
 	} else if validResponse, ok := response.(PostHeldHeartbeatResponseObject); ok {
 		return validResponse.VisitPostHeldHeartbeatResponse(ctx.Response())
+	} else if response != nil {
+		return fmt.Errorf("unexpected response type: %T", response)
+	}
+	return nil
+}
+
+// ListIncidents operation middleware
+func (sh *strictHandler) ListIncidents(ctx echo.Context, params ListIncidentsParams) error {
+	var request ListIncidentsRequestObject
+
+	request.Params = params
+
+	handler := func(ctx echo.Context, request any) (any, error) {
+		return sh.ssi.ListIncidents(ctx.Request().Context(), request.(ListIncidentsRequestObject))
+	}
+	for _, middleware := range sh.middlewares {
+		handler = middleware(handler, "ListIncidents")
+	}
+
+	response, err := handler(ctx, request)
+
+	if err != nil {
+		return err
+	} else if validResponse, ok := response.(ListIncidentsResponseObject); ok {
+		return validResponse.VisitListIncidentsResponse(ctx.Response())
+	} else if response != nil {
+		return fmt.Errorf("unexpected response type: %T", response)
+	}
+	return nil
+}
+
+// GetIncident operation middleware
+func (sh *strictHandler) GetIncident(ctx echo.Context, id IDPath) error {
+	var request GetIncidentRequestObject
+
+	request.ID = id
+
+	handler := func(ctx echo.Context, request any) (any, error) {
+		return sh.ssi.GetIncident(ctx.Request().Context(), request.(GetIncidentRequestObject))
+	}
+	for _, middleware := range sh.middlewares {
+		handler = middleware(handler, "GetIncident")
+	}
+
+	response, err := handler(ctx, request)
+
+	if err != nil {
+		return err
+	} else if validResponse, ok := response.(GetIncidentResponseObject); ok {
+		return validResponse.VisitGetIncidentResponse(ctx.Response())
+	} else if response != nil {
+		return fmt.Errorf("unexpected response type: %T", response)
+	}
+	return nil
+}
+
+// AcknowledgeIncident operation middleware
+func (sh *strictHandler) AcknowledgeIncident(ctx echo.Context, id IDPath) error {
+	var request AcknowledgeIncidentRequestObject
+
+	request.ID = id
+
+	var body AcknowledgeIncidentJSONRequestBody
+	var err error
+	if binder, ok := ctx.Echo().Binder.(*echo.DefaultBinder); ok {
+		// A request validator built on kin-openapi's openapi3filter with
+		// KeepValidatedValue leaves the value it validated on the body. Bind
+		// that value, matching member names exactly, so the handler receives
+		// what was validated instead of a second, case-insensitive decode.
+		// Otherwise bind only the request body, so that path and query
+		// parameters are not also bound into the body struct.
+		if vb, ok := ctx.Request().Body.(interface{ ValidatedValue() any }); !ok || runtime.BindJSONValue(vb.ValidatedValue(), &body) != nil {
+			err = binder.BindBody(ctx, &body)
+		}
+	} else {
+		// A custom binder is installed on the Echo instance; defer to it
+		// entirely, since echo.Binder does not expose body-only binding and
+		// the binder may do more than decode (for example call ctx.Validate).
+		err = ctx.Bind(&body)
+	}
+	if err != nil {
+		if !errors.Is(err, io.EOF) {
+			return err
+		}
+	} else {
+		request.Body = &body
+	}
+
+	handler := func(ctx echo.Context, request any) (any, error) {
+		return sh.ssi.AcknowledgeIncident(ctx.Request().Context(), request.(AcknowledgeIncidentRequestObject))
+	}
+	for _, middleware := range sh.middlewares {
+		handler = middleware(handler, "AcknowledgeIncident")
+	}
+
+	response, err := handler(ctx, request)
+
+	if err != nil {
+		return err
+	} else if validResponse, ok := response.(AcknowledgeIncidentResponseObject); ok {
+		return validResponse.VisitAcknowledgeIncidentResponse(ctx.Response())
 	} else if response != nil {
 		return fmt.Errorf("unexpected response type: %T", response)
 	}

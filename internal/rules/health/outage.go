@@ -14,7 +14,7 @@ import (
 // outageWords says how people are told of one cause of an outage.
 type outageWords struct {
 	cause state.OutageCause
-	// describe sets the cause and the advice for some outages, the oldest first.
+	// describe sets the cause and the advice for some outages.
 	describe func(t *Problem, s *state.State, now time.Time, some []*state.Outage)
 }
 
@@ -29,22 +29,32 @@ func outageCauses() []outageWords {
 	}
 }
 
-// describeOutages gives each cause of a group's outages its own part.
-func (t *Problem) describeOutages(s *state.State, now time.Time, group string) {
+// outagesByCause returns some of the outages with a cause, and counts them. The outage of a whole group is returned only
+// if there is no other, and counts as 0.
+type outagesByCause func(state.OutageCause) (some []*state.Outage, count int)
+
+func outagesOfGroup(s *state.State, kind model.EventType, group string) outagesByCause {
+	return func(cause state.OutageCause) ([]*state.Outage, int) {
+		all, ofGroup := s.Outages.WithCause(group, kind, cause), s.Outages.Of(group, state.AnyWork)
+		if all.Len == 0 && ofGroup.Raised() && ofGroup.Event == kind && ofGroup.Cause == cause {
+			return []*state.Outage{ofGroup}, 0
+		}
+		return all.First(maxSampled), all.Len
+	}
+}
+
+// describeOutages gives each cause of some outages its own part.
+func (t *Problem) describeOutages(s *state.State, now time.Time, group string, withCause outagesByCause) {
 	var states, causes, advice []string
-	ofGroup := s.Outages.Of(group, state.AnyWork)
 	for _, words := range outageCauses() {
-		all := s.Outages.WithCause(group, t.Event, words.cause)
-		some := all.First(maxSampled)
-		part := Problem{Event: t.Event, Count: all.Len, Outage: words.cause, Advice: t.Advice}
-		switch {
-		case all.Len > 0:
-			states = append(states, words.cause.Words())
-			part.What = countWithVerb(all.Len, "subscription") + " " + words.cause.Words()
-		case ofGroup.Raised() && ofGroup.Event == t.Event && ofGroup.Cause == words.cause:
-			some = []*state.Outage{ofGroup}
-		default:
+		some, count := withCause(words.cause)
+		if len(some) == 0 {
 			continue
+		}
+		part := Problem{Event: t.Event, Count: count, Outage: words.cause, Advice: t.Advice}
+		if count > 0 {
+			states = append(states, words.cause.Words())
+			part.What = countWithVerb(count, "subscription") + " " + words.cause.Words()
 		}
 		part.Since = some[0].Since
 		words.describe(&part, s, now, some)

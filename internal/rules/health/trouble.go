@@ -92,9 +92,7 @@ func OfAlarm(s *state.State, now time.Time, a *notify.Alarm, group string) Probl
 	if n == 0 {
 		return Problem{}
 	}
-	since, reason := a.Oldest(s, group)
-	t := Problem{Event: a.Raised, Count: n, Since: since, What: a.State, Cause: cmp.Or(reason, a.Cause)}
-	t.Advice = strings.ReplaceAll(a.Advice, "{group}", spelling.ShellWord(group))
+	t := newProblem(s, a, group, n)
 	if !a.IsAboutService() {
 		t.What = countWithVerb(n, a.Noun) + " " + a.State
 		t.findCause(s, now, group)
@@ -103,13 +101,21 @@ func OfAlarm(s *state.State, now time.Time, a *notify.Alarm, group string) Probl
 	return t
 }
 
+func newProblem(s *state.State, a *notify.Alarm, group string, count int) Problem {
+	since, reason := a.Oldest(s, group)
+	return Problem{
+		Event: a.Raised, Count: count, Since: since, What: a.State, Cause: cmp.Or(reason, a.Cause),
+		Advice: strings.ReplaceAll(a.Advice, "{group}", spelling.ShellWord(group)),
+	}
+}
+
 func causeOfAlarm(alarm model.EventType) string { return notify.AlarmOf(alarm).Cause }
 
 // findCause sets the cause of those alarms whose own record does not have it.
 func (t *Problem) findCause(s *state.State, now time.Time, group string) {
 	switch t.Event { //nolint:exhaustive // the others have their cause
 	case model.EventSubscriptionUnserved, model.EventSubscriptionOrphaned:
-		t.describeOutages(s, now, group)
+		t.describeOutages(s, now, group, outagesOfGroup(s, t.Event, group))
 	case model.EventSubscriptionUnderstaffed:
 		t.describeCut(s, now, group)
 	case model.EventRolloutFailing:

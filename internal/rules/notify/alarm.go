@@ -74,10 +74,6 @@ func HasAlarm(s *state.State, group string) bool {
 	return slices.ContainsFunc(alarms, func(a Alarm) bool { return !a.IsAboutService() && a.Open(s, group) > 0 })
 }
 
-// IsAboutService reports whether the alarm is about coordsvc itself. Such an alarm has no group, unless it is about a
-// team's webhook.
-func (a *Alarm) IsAboutService() bool { return a.Noun == "" }
-
 // IsAboutWorkers reports whether the alarm counts and names workers.
 func (a *Alarm) IsAboutWorkers() bool { return a.Noun == model.NounWorker }
 

@@ -1,26 +1,29 @@
 package notify
 
 import (
+	"cmp"
+
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// Chats and pagers get the current state of an alarm, instead of one message for each event. A message is composed only
-// when it is sent, so an event adds nothing while a message about its alarm is already queued.
+// Chats and pagers get the current state of an incident, instead of one message for each event. A message is composed
+// only when it is sent, so an event adds nothing while a message about its incident is already queued.
 
-// AlarmKeyOf returns the alarm that an event belongs to. It returns zero unless the webhook has a format, and the
+// AlarmKeyOf returns the incident that an event belongs to. It returns zero unless the webhook has a format, and the
 // event raises or ends an alarm.
-func AlarmKeyOf(w *state.Webhook, t model.EventType, group string) state.AlarmKey {
-	if w == nil || w.Format == "" {
+func AlarmKeyOf(w *state.Webhook, e *model.Event) state.AlarmKey {
+	alarm := AlarmOf(e.Type)
+	switch {
+	case w == nil || w.Format == "" || alarm == nil:
 		return state.AlarmKey{}
+	case e.Data.Incident == "": // a silence has kept the event since before an upgrade
+		return state.AlarmKey{Incident: state.InheritedIncident(alarm.Raised, e.Data.Group), Group: e.Data.Group}
 	}
-	if alarm := AlarmOf(t); alarm != nil {
-		return state.AlarmKey{Alarm: alarm.Raised, Group: group}
-	}
-	return state.AlarmKey{}
+	return state.AlarmKey{Incident: e.Data.Incident, Group: e.Data.Group}
 }
 
-// mergeIntoQueuedMessage reports whether a message about the alarm is already queued, so that no new one is needed. If
+// mergeIntoQueuedMessage reports whether a message about the incident is already queued, so that no new one is needed. If
 // that message has been failing, its retry schedule is reset, as it would be for a new message.
 func mergeIntoQueuedMessage(d *state.Draft, webhook string, alarmKey state.AlarmKey) (joined bool) {
 	if alarmKey.IsZero() {
@@ -43,22 +46,8 @@ func mergeIntoQueuedMessage(d *state.Draft, webhook string, alarmKey state.Alarm
 	return true
 }
 
-// clearEarlierEscalation clears Escalated on an alarm's previous message, so that only the newest message says whether
-// a second PagerDuty incident is open.
-func clearEarlierEscalation(d *state.Draft, sent *state.Delivery) {
-	if sent.AlarmKey.IsZero() {
-		return
-	}
-	if last := d.Deliveries.MessageAbout(sent.WebhookID, sent.AlarmKey, state.DeliveryDelivered); last != nil &&
-		last.Escalated {
-		earlier := *last
-		earlier.Escalated = false
-		d.PutDelivery(&earlier)
-	}
-}
-
-// queueFollowUp queues another message if the alarm changed while the last one was being sent. Otherwise it queues a
-// reminder, if the webhook wants one.
+// queueFollowUp queues another message if the incident changed while the last one was being sent. Otherwise it queues a
+// reminder, if the webhook wants one and nobody has acknowledged the incident.
 func queueFollowUp(d *state.Draft, sent *state.Delivery) {
 	alarmKey := sent.AlarmKey
 	if alarmKey.IsZero() {
@@ -69,12 +58,16 @@ func queueFollowUp(d *state.Draft, sent *state.Delivery) {
 		EventID: sent.EventID, EventType: sent.EventType, EventTimestamp: sent.EventTimestamp, Event: sent.Event,
 		QueueOrder: sent.QueueOrder, CreatedAt: d.Now.UTC(), NextAttemptAt: d.Now.UTC(),
 	}
-	switch every := d.Webhooks.Get(sent.WebhookID).RemindEvery; {
-	case AlarmOf(alarmKey.Alarm).Open(&d.State, alarmKey.Group) != sent.Told, sent.Told > 0 && hasNews(d, sent):
+	w := d.Webhooks.Get(sent.WebhookID)
+	share := ShareOf(&d.State, w, alarmKey)
+	ack := cmp.Or(d.Incidents.Get(alarmKey.Incident), &state.Incident{}).Acknowledgement
+	hasNews := len(share.RaisedAfter(sent.ToldThrough, 1)) > 0 || ack != nil && ack.Entry > sent.ToldThrough
+	switch every := w.RemindEvery; {
+	case share.Total != sent.Told, sent.Told > 0 && hasNews:
 		if !mergeIntoQueuedMessage(d, sent.WebhookID, alarmKey) {
 			d.PutDelivery(next)
 		}
-	case every > 0 && sent.Told > 0 && !d.HasUnsent(sent.WebhookID, alarmKey) &&
+	case every > 0 && sent.Told > 0 && ack == nil && !d.HasUnsent(sent.WebhookID, alarmKey) &&
 		d.Deliveries.MessageAbout(sent.WebhookID, alarmKey, state.DeliveryPending) == nil:
 		next.Reminder = true
 		next.NextAttemptAt = next.NextAttemptAt.Add(every)

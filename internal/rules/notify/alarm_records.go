@@ -17,8 +17,6 @@ type AlarmQueries struct {
 	// Oldest returns when an open alarm began, and its reason if the record has one. With many records, the time is an
 	// estimate.
 	Oldest func(s *state.State, group string) (since time.Time, reason string)
-	// Names returns the first subscriptions or workers of an open alarm.
-	Names func(s *state.State, group string) []string
 	// since returns when the alarm began that is currently open for one of an event's subscriptions.
 	since func(s *state.State, about *model.EventData, sub string) (_ time.Time, open bool)
 	// endsAsWhole is true if a single event ends the alarm for all subscriptions that earlier events have named.
@@ -35,12 +33,6 @@ func outageQueries(kind model.EventType) AlarmQueries {
 		Oldest: func(s *state.State, group string) (time.Time, string) {
 			return s.Outages.Raised(group, kind).First(1)[0].Since, ""
 		},
-		Names: func(s *state.State, group string) (names []string) {
-			for _, o := range s.Outages.Raised(group, kind).First(maxSampled) {
-				names = append(names, o.Subscription)
-			}
-			return state.Without(names, []string{state.AnyWork})
-		},
 		since: func(s *state.State, about *model.EventData, sub string) (time.Time, bool) {
 			if o := s.Outages.Of(about.Group, cmp.Or(sub, state.AnyWork)); o != nil {
 				return o.Since, o.Event == kind && (!ofWorker || o.InstanceID == about.InstanceID)
@@ -53,28 +45,24 @@ func outageQueries(kind model.EventType) AlarmQueries {
 
 // sampledQueries builds the queries for an alarm whose records have no index by age, so that a sample of them must be
 // scanned.
-func sampledQueries(visit func(s *state.State, group string, yield func(sub string, since time.Time))) AlarmQueries {
+func sampledQueries(visit func(s *state.State, group string, yield func(since time.Time))) AlarmQueries {
 	return AlarmQueries{
 		Oldest: func(s *state.State, group string) (oldest time.Time, _ string) {
-			visit(s, group, func(_ string, since time.Time) {
+			visit(s, group, func(since time.Time) {
 				if oldest.IsZero() || since.Before(oldest) {
 					oldest = since
 				}
 			})
 			return oldest, ""
 		},
-		Names: func(s *state.State, group string) (names []string) {
-			visit(s, group, func(sub string, _ time.Time) { names = append(names, sub) })
-			return names
-		},
 	}
 }
 
 func stallQueries() AlarmQueries {
-	r := sampledQueries(func(s *state.State, group string, yield func(string, time.Time)) {
+	r := sampledQueries(func(s *state.State, group string, yield func(time.Time)) {
 		read := 0
 		for _, stall := range s.Stalls.All(group) {
-			yield(stall.Subscription, stall.Since)
+			yield(stall.Since)
 			read++
 			if read == maxSampled {
 				return
@@ -92,9 +80,9 @@ func stallQueries() AlarmQueries {
 }
 
 func conflictQueries() AlarmQueries {
-	r := sampledQueries(func(s *state.State, group string, yield func(string, time.Time)) {
+	r := sampledQueries(func(s *state.State, group string, yield func(time.Time)) {
 		for _, c := range s.Conflicts.Announced(group).First(maxSampled) {
-			yield(c.Subscription, c.Since)
+			yield(c.Since)
 		}
 	})
 	r.Open = func(s *state.State, group string) int { return s.Conflicts.CountIn(group) }
@@ -108,14 +96,12 @@ func conflictQueries() AlarmQueries {
 }
 
 func rolloutQueries() AlarmQueries {
-	r := singleAlarmQueries(func(s *state.State, group string) (time.Time, string, bool) {
+	return singleAlarmQueries(func(s *state.State, group string) (time.Time, string, bool) {
 		if r := s.Rollouts.Failing(group); r != nil {
 			return r.FailingSince, "", true
 		}
 		return time.Time{}, "", false
 	})
-	r.Names = func(s *state.State, group string) []string { return s.Placements.FailingIn(s.Rollouts.Failing(group)) }
-	return r
 }
 
 func staffingQueries() AlarmQueries {
@@ -126,7 +112,6 @@ func staffingQueries() AlarmQueries {
 		return time.Time{}, "", false
 	})
 	r.Open = func(s *state.State, group string) int { return s.Staffings.Of(group).Missing }
-	r.Names = func(s *state.State, group string) []string { return s.Staffings.Of(group).Lost }
 	return r
 }
 
@@ -159,7 +144,6 @@ func singleAlarmQueries(
 			since, reason, _ := find(s, group)
 			return since, reason
 		},
-		Names: func(*state.State, string) []string { return nil },
 		since: func(s *state.State, about *model.EventData, _ string) (time.Time, bool) {
 			since, _, open := find(s, about.Group)
 			return since, open
@@ -180,12 +164,6 @@ func checkpointQueries(kind model.EventType) AlarmQueries {
 			oldest := s.CheckpointAlarms.RaisedIn(group, kind).First(1)[0]
 			return oldest.Since, oldest.Reason
 		},
-		Names: func(s *state.State, group string) (names []string) {
-			for _, a := range s.CheckpointAlarms.RaisedIn(group, kind).First(maxSampled) {
-				names = append(names, a.Subscription)
-			}
-			return names
-		},
 		since: func(s *state.State, about *model.EventData, sub string) (time.Time, bool) {
 			if a := s.CheckpointAlarms.Of(state.Name(about.Group, sub), kind); a != nil {
 				return a.Since, a.Raised
@@ -196,17 +174,10 @@ func checkpointQueries(kind model.EventType) AlarmQueries {
 }
 
 func peerQueries(kind model.EventType) AlarmQueries {
-	const peersNamed = 3
 	return AlarmQueries{
 		Open: func(s *state.State, group string) int { return s.PeerAlarms.CountIn(group, kind) },
 		Oldest: func(s *state.State, group string) (time.Time, string) {
 			return s.PeerAlarms.RaisedIn(group, kind).First(1)[0].Since, ""
-		},
-		Names: func(s *state.State, group string) (names []string) {
-			for _, a := range s.PeerAlarms.RaisedIn(group, kind).First(peersNamed) {
-				names = append(names, a.InstanceID)
-			}
-			return names
 		},
 		since: func(s *state.State, about *model.EventData, _ string) (time.Time, bool) {
 			if a := s.PeerAlarms.Of(about.Group, about.InstanceID, kind); a.Raised() {

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/rules/incidents"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -35,11 +36,12 @@ type AttemptResult struct {
 	// Overtaken has the ids of earlier deliveries that the receiver keeps rejecting. Once this delivery succeeds, they
 	// are given up, so that they cannot arrive out of order.
 	Overtaken []string
-	// These fields describe what an alarm message has said, and are copied into state.Delivery.
-	Told                int
-	ToldThrough         uint64
-	FirstToldAt         time.Time
-	Degraded, Escalated bool
+	// These fields describe what a message about an incident has said, and are copied into state.Delivery.
+	Told, ToldRank int
+	ToldThrough    uint64
+	ToldDown       bool
+	// Kind is for the incident's timeline.
+	Kind state.MessageKind
 	// Jitter is a random number in [0, 1). The caller supplies it, because the rules are pure.
 	Jitter float64
 }
@@ -63,14 +65,12 @@ func (r Rules) RecordAttempt(d *state.Draft, s *AttemptResult) *state.Delivery {
 	}
 	sameURL, isCurrent := s.URLNumber == one.URLNumber, s.URLNumber == w.URLNumber
 	addAttempt(one, s)
-	one.Escalated = s.Escalated || one.Escalated && !s.Success
+	recordMessage(d, w, one, s)
 	switch {
 	case s.Success:
-		one.Told = s.Told
+		one.Told, one.ToldRank = s.Told, s.ToldRank
 		one.ToldThrough = s.ToldThrough
-		one.FirstToldAt = s.FirstToldAt
-		one.Degraded = s.Degraded
-		clearEarlierEscalation(d, one)
+		one.ToldDown = s.ToldDown
 		finishDelivery(d, one, "")
 	case superseded: // keep the retry that the operator asked for
 	case !isCurrent && !one.Test: // the URL was replaced during the attempt
@@ -94,6 +94,23 @@ func (r Rules) RecordAttempt(d *state.Draft, s *AttemptResult) *state.Delivery {
 	}
 	r.trimLog(d, w.ID)
 	return one
+}
+
+// recordMessage adds a call to the timeline of its incident.
+func recordMessage(d *state.Draft, w *state.Webhook, one *state.Delivery, s *AttemptResult) {
+	if one.AlarmKey.IsZero() || s.Skipped {
+		return
+	}
+	m := state.Message{
+		Kind: s.Kind, WebhookID: w.ID, Name: w.Name, Format: w.Format, Owner: w.Owner(), Result: state.MessageFailed,
+	}
+	if w.Farewell != nil {
+		m.WebhookID = w.Farewell.Of
+	}
+	if s.Success {
+		m.Result = state.MessageDelivered
+	}
+	incidents.AddMessage(d, one.AlarmKey.Incident, m)
 }
 
 // updateWebhookWaits stores the pause that the receiver has asked for with Retry-After, and since when an alarm message
@@ -229,6 +246,9 @@ func disable(d *state.Draft, w *state.Webhook, reason string) {
 	w.DisabledAt = d.Now.UTC()
 	w.UpdatedAt = d.Now.UTC()
 	d.PutWebhook(w)
+	if w.Deleted {
+		return
+	}
 	d.Emit(model.EventWebhookDisabled, model.EventData{
 		WebhookID: w.ID, URL: PublicURL(w), Reason: reason,
 	})

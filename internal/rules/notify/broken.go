@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/rules/incidents"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -28,13 +29,14 @@ import (
 func AnnounceBrokenWebhooks(d *state.Draft) {
 	for old := range state.WhileRoom(d, d.Webhooks.AlarmChanges(d.Now)) {
 		w := *old
-		data := model.EventData{Group: w.Owner(), WebhookID: w.ID}
+		data := model.EventData{Group: w.Owner(), WebhookID: w.ID, Incident: w.Incident}
 		event := model.EventWebhookBrokenEnded
-		w.BrokenSince = time.Time{}
+		w.BrokenSince, w.InIncident = time.Time{}, state.InIncident{}
 		if !old.Broken() {
 			event = model.EventWebhookBroken
 			w.BrokenSince = d.Now.UTC()
-			data.Reason = WhyBroken(&w)
+			w.InIncident = incidents.Join(d, &w)
+			data.Reason, data.Incident = WhyBroken(&w), w.Incident
 		}
 		d.PutWebhook(&w)
 		d.Emit(event, data)
@@ -92,19 +94,11 @@ func trackAlarmDuringPause(d *state.Draft, old *state.Webhook) {
 	}
 }
 
-// receivesBrokenEvent reports whether a webhook gets an event about a broken webhook. The caller has already applied
-// the webhook's filters.
+// receivesBrokenEvent reports whether a webhook gets an event about a broken webhook. It is told of its own repair only
+// if it knew of the alarm, or if other webhooks are still broken.
 func receivesBrokenEvent(s *state.State, w *state.Webhook, e *model.Event) bool {
-	switch {
-	// A chat that is limited to some groups is not told about the admin's broken webhooks.
-	case w.Format != "" && len(w.Groups) > 0 && e.Data.Group == "":
-		return false
-	case w.ID != e.Data.WebhookID:
-		return true
-	}
-	// A webhook is told of its own repair only if it knew of the alarm, or if other webhooks are still broken.
-	alarmKey := state.AlarmKey{Alarm: model.EventWebhookBroken, Group: e.Data.Group}
-	return !w.Broken() && (wasToldOpen(s, w.ID, alarmKey) || s.Webhooks.BrokenOf(e.Data.Group).Len > 0)
+	return w.ID != e.Data.WebhookID ||
+		!w.Broken() && (wasToldOpen(s, w.ID, AlarmKeyOf(w, e)) || s.Webhooks.BrokenOf(e.Data.Group).Len > 0)
 }
 
 func isAboutBroken(t model.EventType) bool {
@@ -144,7 +138,6 @@ func brokenWebhookQueries() AlarmQueries {
 			}
 			return oldest.BrokenSince, reason
 		},
-		Names: func(*state.State, string) []string { return nil },
 		since: func(s *state.State, about *model.EventData, _ string) (time.Time, bool) {
 			if w := s.Webhooks.Get(about.WebhookID); w.Broken() {
 				return w.BrokenSince, true

@@ -1,21 +1,23 @@
 package notify
 
 import (
-	"strconv"
-
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// A chat or pager that was just added, enabled or changed has missed the events of the open alarms, and perhaps the
-// ends of those that it knows. So it gets one catch-up message for each alarm, which is dropped if it has nothing new
-// to say.
+// Most messages are queued by an alarm's event. But a chat or pager that was just added, enabled or changed has missed
+// those, and an acknowledgement has none. They get one catch-up message for each incident, which is dropped if it has
+// nothing new to say.
 
 // CatchUpWebhooks queues the catch-up messages. If the ledger entry fills up, the next one continues.
 func (r Rules) CatchUpWebhooks(d *state.Draft) {
 	for w := range state.Consume(d, d.Webhooks.FirstNeedingCatchUp) {
-		for _, alarmKey := range missedAlarms(&d.State, w) {
-			r.catchUp(d, w, alarmKey)
+		keys := d.Deliveries.ReportedOpen(w.ID)
+		for _, open := range d.Incidents.Newest(true).From("") {
+			keys = append(keys, state.AlarmKey{Incident: open.ID, Group: open.Group})
+		}
+		for _, key := range keys {
+			r.catchUp(d, w, key)
 			if d.Full() {
 				return
 			}
@@ -27,60 +29,74 @@ func (r Rules) CatchUpWebhooks(d *state.Draft) {
 	}
 }
 
-func missedAlarms(s *state.State, w *state.Webhook) []state.AlarmKey {
-	alarmKeys := s.Deliveries.AlarmsReportedOpen(w.ID)
-	addOpen := func(group string) {
-		for i := range alarms {
-			if a := &alarms[i]; (a.IsAboutService() == (group == "") || isAboutBroken(a.Raised)) &&
-				a.Open(s, group) > 0 {
-				alarmKeys = append(alarmKeys, state.AlarmKey{Alarm: a.Raised, Group: group})
+// SpreadNews queues a message about each incident that has changed without an event, for the webhooks that know it.
+func (r Rules) SpreadNews(d *state.Draft) {
+	for old := range state.Consume(d, d.Incidents.FirstWithNews) {
+		key := state.AlarmKey{Incident: old.ID, Group: old.Group}
+		for id, w := range d.Webhooks.All() {
+			last := d.Deliveries.MessageAbout(id, key, state.DeliveryDelivered)
+			if last == nil || last.Told == 0 || last.ToldThrough >= old.NewsIn || w.Deleted {
+				continue
+			}
+			if !mergeIntoQueuedMessage(d, id, key) {
+				r.catchUp(d, w, key)
+			}
+			if d.Full() {
+				return
 			}
 		}
+		told := *old
+		told.NewsIn = 0
+		d.PutIncident(&told)
 	}
-	addOpen("")
-	for _, group := range s.Groups().From("") {
-		addOpen(group)
-	}
-	return alarmKeys
 }
 
-func (r Rules) catchUp(d *state.Draft, w *state.Webhook, alarmKey state.AlarmKey) {
-	alarm := AlarmOf(alarmKey.Alarm)
-	open := alarm.Open(&d.State, alarmKey.Group) > 0
-	kind := alarm.Ended
-	if open {
-		kind = alarm.Raised
-	}
-	e := newestEvent(d, kind, alarmKey.Group)
-	pending := d.Deliveries.MessageAbout(w.ID, alarmKey, state.DeliveryPending)
-	if pending != nil && open && w.NewReceiver && !pending.ToNewReceiver {
+func (r Rules) catchUp(d *state.Draft, w *state.Webhook, key state.AlarmKey) {
+	share := ShareOf(&d.State, w, key)
+	isNewToReceiver := share.Total > 0 && w.NewReceiver
+	pending := d.Deliveries.MessageAbout(w.ID, key, state.DeliveryPending)
+	switch {
+	case pending != nil && isNewToReceiver && !pending.ToNewReceiver:
 		redirected := *pending
 		redirected.ToNewReceiver = true
 		d.PutDelivery(&redirected)
-	}
-	waits := d.HasUnsent(w.ID, alarmKey) || pending != nil
-	if waits || !wantsEvent(&d.State, w, &e) || !r.makeRoomInQueue(d, w.ID, state.RankAlarm) {
+		return
+	case pending != nil && pending.Reminder && share.Total == 0:
+		d.ForgetDelivery(pending.ID)
+	case pending != nil, d.HasUnsent(w.ID, key):
 		return
 	}
-	message := NewDelivery(d.Now, w.ID, &e, encode(&e), "")
-	message.ID = DeliveryID(e.ID+"/"+strconv.FormatUint(d.Number, 10), w.ID)
-	message.CreatedAt = d.Now.UTC()
-	message.AlarmKey = alarmKey
-	message.CatchesUp = true
-	message.ToNewReceiver = open && w.NewReceiver
-	message.Manual = message.ToNewReceiver // it goes before the scheduled retries
-	d.PutDelivery(message)
+	var e model.Event
+	switch last := d.Deliveries.MessageAbout(w.ID, key, state.DeliveryDelivered); {
+	case share.Total > 0:
+		e = share.newestEvent()
+		if isAboutBroken(e.Type) && !wantsEvent(&d.State, w, withKey(d, e, key)) {
+			return
+		}
+	case last != nil && last.Told > 0 && AlarmOf(last.EventType) != nil:
+		e.Type = AlarmOf(last.EventType).Ended
+	default:
+		return
+	}
+	if r.makeRoomInQueue(d, w.ID, state.RankAlarm) {
+		message := newCatchUp(d, w.ID, withKey(d, e, key))
+		message.ToNewReceiver = isNewToReceiver
+		message.Manual = isNewToReceiver // it goes before the scheduled retries
+		d.PutDelivery(message)
+	}
 }
 
-// newestEvent returns a group's newest event of a type. If the journal no longer has it, it returns a substitute
-// without details.
-func newestEvent(d *state.Draft, t model.EventType, group string) model.Event {
-	for events := range eventsOf(&d.State, t, group, 0) {
-		if len(events) > 0 {
-			return events[0].Decode()
-		}
-	}
-	return model.Event{
-		ID: d.ID("evt"), Type: t, Timestamp: d.Now.UTC(), Data: model.EventData{Group: group, Epoch: d.Epoch},
-	}
+// withKey completes an event that only carries a message, and that the journal does not get.
+func withKey(d *state.Draft, e model.Event, key state.AlarmKey) *model.Event {
+	e.Data.Group, e.Data.Incident = key.Group, key.Incident
+	complete, _ := d.TransientEvent(e.Type, e.Data)
+	return complete
+}
+
+func newCatchUp(d *state.Draft, webhook string, e *model.Event) *state.Delivery {
+	message := NewDelivery(d.Now, webhook, e, encode(e), "")
+	message.CreatedAt = d.Now.UTC()
+	message.AlarmKey = state.AlarmKey{Incident: e.Data.Incident, Group: e.Data.Group}
+	message.CatchesUp = true
+	return message
 }

@@ -36,7 +36,7 @@ const (
 )
 
 // Recipients returns the ids of the webhooks that must receive an event. It applies their filters and the active
-// silences. A webhook is left out if a message about the same alarm is already queued for it, or if its queue is full.
+// silences. A webhook is left out if a message about the same incident is already queued for it, or if its queue is full.
 // If the ledger entry has room, the latter is recorded as a dead delivery.
 func (r Rules) Recipients(d *state.Draft, e *model.Event, text json.RawMessage, eventKey string) (to []string) {
 	for id, w := range d.Webhooks.All() {
@@ -50,10 +50,10 @@ func (r Rules) Recipients(d *state.Draft, e *model.Event, text json.RawMessage, 
 	if s := matchingSilence(d, e); s != nil {
 		wanted := len(to)
 		// A silence must not keep an alert open that was triggered before it.
-		alarm := AlarmOf(e.Type)
-		resolves := alarm != nil && e.Type == alarm.Ended && alarm.Open(&d.State, e.Data.Group) == 0
 		to = slices.DeleteFunc(to, func(id string) bool {
-			return d.Webhooks.Get(id).Format != state.FormatPagerDuty || !resolves
+			w := d.Webhooks.Get(id)
+			return w.Format != state.FormatPagerDuty || RaisesAlarm(e.Type) ||
+				ShareOf(&d.State, w, AlarmKeyOf(w, e)).Total > 0
 		})
 		withhold(d, s, e, text, eventKey, wanted-len(to))
 	} else {
@@ -62,7 +62,7 @@ func (r Rules) Recipients(d *state.Draft, e *model.Event, text json.RawMessage, 
 	order := orderOf(e)
 	d.SetOrder(order)
 	return slices.DeleteFunc(to, func(id string) bool {
-		alarmKey := AlarmKeyOf(d.Webhooks.Get(id), e.Type, e.Data.Group)
+		alarmKey := AlarmKeyOf(d.Webhooks.Get(id), e)
 		if mergeIntoQueuedMessage(d, id, alarmKey) {
 			return true
 		}
@@ -85,7 +85,7 @@ func shareOfLimit(d *state.Draft, webhook string, limit int) int {
 	if owner == "" {
 		return limit
 	}
-	return max(1, limit/d.Usage.Of(model.ResourceWebhooks, owner))
+	return max(1, limit/max(1, d.Usage.Of(model.ResourceWebhooks, owner)))
 }
 
 // CountPending counts a webhook's events that still need a first attempt or a retry.
@@ -93,29 +93,30 @@ func CountPending(s *state.State, webhook string) int {
 	return s.Unsent.Count(webhook) + s.Deliveries.Count(webhook, state.DeliveryPending)
 }
 
-// wantsEvent reports whether a webhook subscribes to an event. An event without a group passes any group filter, unless
-// the webhook belongs to a team.
+// reaches reports whether a webhook gets a group's events. An event without a group passes any group filter, unless the
+// webhook belongs to a team, or is a chat for some groups and the event is about the admin's broken webhooks.
+func reaches(w *state.Webhook, t model.EventType, group string) bool {
+	switch {
+	case w.Deleted:
+		return false
+	case group != "" || w.OfTeam:
+		return w.Reach().Has(group)
+	}
+	return !isAboutBroken(t) || w.Format == "" || len(w.Groups) == 0
+}
+
+// wantsEvent reports whether an event is queued for a webhook.
 func wantsEvent(s *state.State, w *state.Webhook, e *model.Event) bool {
-	filtered := e.Data.Group != "" || w.OfTeam
-	if w.Deleted || filtered && !w.Reach().Has(e.Data.Group) {
+	if !reaches(w, e.Type, e.Data.Group) || isAboutBroken(e.Type) && !receivesBrokenEvent(s, w, e) {
 		return false
 	}
-	if isAboutBroken(e.Type) && !receivesBrokenEvent(s, w, e) {
-		return false
+	switch alarm := AlarmOf(e.Type); {
+	case w.Format == state.FormatPagerDuty: // a disabled one keeps the ends for later, or its alerts would stay open
+		return alarm != nil && (w.Enabled || e.Type == alarm.Ended) && Subscribes(w, alarm.Raised)
+	case w.Format != "" && alarm != nil && e.Type == alarm.Ended: // even an end that is not sent must be recorded
+		return w.Enabled && takes(w, alarm, e.Data.Group)
 	}
-	kind := e.Type
-	if w.Format == state.FormatPagerDuty { // PagerDuty gets only alarms, and always the end of each alarm that it gets
-		alarm := AlarmOf(kind)
-		if alarm == nil {
-			return false
-		}
-		kind = alarm.Raised
-	}
-	resolves := kind != e.Type // queue it even for a disabled webhook, or its incident would stay open
-	if !w.Enabled && !resolves {
-		return false
-	}
-	return Subscribes(w, kind)
+	return w.Enabled && Subscribes(w, e.Type)
 }
 
 // Subscribes reports whether a type of event passes a webhook's filter. With the default filter, a webhook for all
@@ -172,7 +173,9 @@ func FirstDelivery(s *state.State, webhook, eventKey string) *state.Delivery {
 	e := model.Event{ID: emitted.ID, Type: emitted.Type, Timestamp: emitted.Timestamp}
 	first := NewDelivery(e.Timestamp, webhook, &e, emitted.JSON, eventKey)
 	first.QueueOrder = s.Unsent.OrderOf(eventKey)
-	first.AlarmKey = AlarmKeyOf(s.Webhooks.Get(webhook), emitted.Type, emitted.Group)
+	if w := s.Webhooks.Get(webhook); w != nil && w.Format != "" {
+		first.AlarmKey = s.Unsent.AlarmKeyOf(eventKey)
+	}
 	return first
 }
 
@@ -188,6 +191,9 @@ func PublicURL(w *state.Webhook) string {
 // ForgetWebhooks removes the unsent events and the deliveries of each deleted webhook, and then its record.
 func ForgetWebhooks(d *state.Draft) {
 	for _, id := range slices.Collect(d.Webhooks.Deleted()) {
+		if d.Full() || !continueFarewell(d, d.Webhooks.Get(id)) {
+			continue
+		}
 		firstUnsent := func() string {
 			for eventKey := range d.Unsent.ForWebhook(id) {
 				return eventKey

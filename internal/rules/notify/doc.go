@@ -5,7 +5,7 @@
 //
 //   - A delivery has the same id in every attempt, under every leader.
 //   - An event stays stored while a webhook waits for it.
-//   - For a webhook with a format, at most one message waits for each group and kind of alarm: see alarm_message.go.
+//   - For a webhook with a format, at most one message waits for each incident: see alarm_message.go.
 //   - If a silence ends while its trouble lasts, the suppressed alarm is sent.
 //   - A silence only delays an end, unless it has also suppressed the beginning.
 //   - A webhook's queue and its log have limits, in deliveries and in bytes.

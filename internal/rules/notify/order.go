@@ -190,7 +190,7 @@ func (r *overlapFilter) includes(event json.RawMessage) bool {
 // needs an owner.
 func IsStillRelevant(s *state.State, d *state.Delivery) bool {
 	if !d.AlarmKey.IsZero() {
-		return AlarmOf(d.AlarmKey.Alarm).Open(s, d.AlarmKey.Group) > 0
+		return s.OpenAlarms.Any(d.AlarmKey.Incident)
 	}
 	if d.Rank >= state.RankOrdinary || d.OrderKey == "" {
 		return false

@@ -6,18 +6,21 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/rules/incidents"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
 // UpdateStoreAlarm raises or ends the alarm store.filling, according to how full the store is.
 func UpdateStoreAlarm(d *state.Draft, f model.Fill) {
-	switch raised := d.StoreAlarms.Filling() != nil; {
-	case !raised && f.Warning() != "":
-		d.PutStoreAlarm(&state.ServiceAlarm{Since: d.Now.UTC(), Reason: f.Warning()})
-		d.Emit(model.EventStoreFilling, model.EventData{Reason: f.Warning()})
-	case raised && f.IsRoomy():
+	switch old := d.StoreAlarms.Filling(); {
+	case old == nil && f.Warning() != "":
+		a := &state.ServiceAlarm{Since: d.Now.UTC(), Reason: f.Warning()}
+		a.InIncident = incidents.Join(d, a)
+		d.PutStoreAlarm(a)
+		d.Emit(model.EventStoreFilling, model.EventData{Incident: a.Incident, Reason: a.Reason})
+	case old != nil && f.IsRoomy():
 		d.PutStoreAlarm(nil)
-		d.Emit(model.EventStoreFillingEnded, model.EventData{})
+		d.Emit(model.EventStoreFillingEnded, model.EventData{Incident: old.Incident})
 	}
 }
 
@@ -47,15 +50,18 @@ func UpdateBusAlarm(d *state.Draft, reason error) {
 	case d.Now.Sub(r.BackAt) >= busSteadyAfter:
 		d.PutBusAlarm(nil)
 		if r.Raised {
-			d.Emit(model.EventBusUnavailableEnded, model.EventData{})
+			d.Emit(model.EventBusUnavailableEnded, model.EventData{Incident: r.Incident})
 		}
 		return
+	}
+	if r.Raised && !old.Raised {
+		r.InIncident = incidents.Join(d, &r)
 	}
 	if old == nil || r != *old {
 		d.PutBusAlarm(&r)
 	}
 	if r.Raised && !old.Raised {
-		d.Emit(model.EventBusUnavailable, model.EventData{Reason: r.Reason})
+		d.Emit(model.EventBusUnavailable, model.EventData{Incident: r.Incident, Reason: r.Reason})
 	}
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/model/glob"
+	"github.com/coordsvc/coordsvc/internal/rules/incidents"
 	"github.com/coordsvc/coordsvc/internal/rules/quota"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
@@ -77,6 +78,7 @@ func withhold(
 	if e.Type != model.EventOrphanDetected && !RaisesAlarm(e.Type) {
 		return
 	}
+	incidents.AddMessage(d, e.Data.Incident, state.Message{Kind: state.MessageAlarm, Result: state.MessageSilenced})
 	w.Known = predatesSilence(d, s, e)
 	for _, earlier := range d.Withheld.AboutPeer(w.Peer()) {
 		if obsolete(d, &earlier.Parsed, e) {
@@ -212,7 +214,7 @@ func sendWithheld(d *state.Draft, w *state.WithheldEvent) {
 	}
 	for i, id := range to {
 		late := NewDelivery(d.Now, id, &e, text, w.At)
-		late.AlarmKey = AlarmKeyOf(d.Webhooks.Get(id), e.Type, e.Data.Group)
+		late.AlarmKey = AlarmKeyOf(d.Webhooks.Get(id), &e)
 		wanted := text != nil
 		if w.End && !late.AlarmKey.IsZero() {
 			wanted = wasToldOpen(&d.State, id, late.AlarmKey)

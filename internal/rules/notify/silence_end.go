@@ -16,7 +16,7 @@ func isEnd(t model.EventType) bool {
 }
 
 // withholdEnd stores an alarm's ending event that a silence has suppressed. A chat may know of that alarm although its
-// beginning was suppressed too, because messages count all of a group's failures. So one ending is kept for each alarm.
+// beginning was suppressed too, because messages count all of an incident's failures. So one is kept for each.
 func withholdEnd(d *state.Draft, w *state.WithheldEvent) {
 	w.End = true
 	w.OnlyAlarmMessages = wasNeverTold(d, w)

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/rules/incidents"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -48,7 +49,7 @@ func UpdateSuspensionAlarm(d *state.Draft, i Interruption) {
 			d.PutSuspension(nil)
 		}
 		if wasRaised {
-			d.Emit(model.EventDetectionSuspendedEnded, model.EventData{})
+			d.Emit(model.EventDetectionSuspendedEnded, model.EventData{Incident: old.Incident})
 		}
 		return
 	}
@@ -64,9 +65,12 @@ func UpdateSuspensionAlarm(d *state.Draft, i Interruption) {
 	r.Until = i.To.UTC()
 	r.Reason = i.Reason
 	r.Raised = r.Length >= SuspendedAfter
+	if r.Raised && !wasRaised {
+		r.InIncident = incidents.Join(d, &r)
+	}
 	d.PutSuspension(&r)
 	if r.Raised && !wasRaised {
-		d.Emit(model.EventDetectionSuspended, model.EventData{Reason: r.Reason})
+		d.Emit(model.EventDetectionSuspended, model.EventData{Incident: r.Incident, Reason: r.Reason})
 	}
 }
 

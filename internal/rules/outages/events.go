@@ -47,14 +47,19 @@ type eventBatch struct {
 	kind model.EventType
 	data model.EventData
 	subs []string
-	// ended has the subscriptions whose subscription.orphaned has ended, by the name of the worker in it.
-	ended map[string][]string
+	// ended has the outages whose subscription.orphaned has ended, by the name of the worker in it.
+	ended map[string][]*state.Outage
+}
+
+// isNews reports whether a changed outage raises its alarm, or repeats it with another cause.
+func isNews(old, o *state.Outage) bool {
+	return o.Raised() && (!old.Raised() || o.Cause != old.Cause && o.Cause != state.NoWorker)
 }
 
 // add emits what a changed outage has to tell. Either record may be nil.
 func (b *eventBatch) add(old, o *state.Outage) {
 	switch {
-	case o.Raised() && (!old.Raised() || o.Cause != old.Cause && o.Cause != state.NoWorker):
+	case isNews(old, o):
 		data := model.EventData{Detail: detailOf(b.d, o), CrashLoop: o.Cause == state.CrashLoop}
 		if o.Event == model.EventSubscriptionUnserved {
 			data.Reason = reasonOf(&b.d.State, o)
@@ -65,15 +70,15 @@ func (b *eventBatch) add(old, o *state.Outage) {
 		b.merge(model.EventSubscriptionServed, old, &model.EventData{Reason: reasonOfEnd(&b.d.State, old)})
 	default:
 		if b.ended == nil {
-			b.ended = map[string][]string{}
+			b.ended = map[string][]*state.Outage{}
 		}
 		worker := state.Name(old.Group, old.InstanceID)
-		b.ended[worker] = append(b.ended[worker], old.Subscription)
+		b.ended[worker] = append(b.ended[worker], old)
 	}
 }
 
 func (b *eventBatch) merge(kind model.EventType, o *state.Outage, data *model.EventData) {
-	data.Group, data.InstanceID = o.Group, o.InstanceID
+	data.Group, data.InstanceID, data.Incident = o.Group, o.InstanceID, o.Incident
 	continues := kind == b.kind && data.CrashLoop == b.data.CrashLoop
 	if continues && kind == model.EventSubscriptionOrphaned {
 		data.Detail = b.data.Detail // a worker's event lists all its work anyway
@@ -106,8 +111,12 @@ func (b *eventBatch) flush() {
 		if b.d.Outages.OrphanedBy(group, id).Len > 0 {
 			continue
 		}
-		b.d.Emit(model.EventSubscriptionOrphanedEnded,
-			model.EventData{Group: group, InstanceID: id, Subscriptions: namesOf(b.ended[worker])})
+		data := model.EventData{Group: group, InstanceID: id}
+		for _, o := range b.ended[worker] {
+			data.Subscriptions, data.Incident = append(data.Subscriptions, o.Subscription), o.Incident
+		}
+		data.Subscriptions = namesOf(data.Subscriptions)
+		b.d.Emit(model.EventSubscriptionOrphanedEnded, data)
 		if b.d.Withheld.Len() > 0 {
 			b.d.EnqueuePeer(worker, nil) // a silence may have kept the beginning
 		}
@@ -155,12 +164,11 @@ func detailOf(d *state.Draft, o *state.Outage) (text string) {
 
 // DescribeStops says how much the stops of an outage have cost, as a phrase that follows the subscription's name.
 func DescribeStops(o *state.Outage, now time.Time) string {
-	count, down := o.Count, o.Down
+	count := o.Count
 	if !o.StoppedAt.IsZero() {
 		count++
-		down += now.Sub(o.StoppedAt)
 	}
-	length := spelling.Age(down)
+	length := spelling.Age(o.DownUntil(now))
 	if !o.InOrder { // a crash or a drop counts only from when it was noticed
 		length = "at least " + length
 	}

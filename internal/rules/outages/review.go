@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/rules/incidents"
 	"github.com/coordsvc/coordsvc/internal/rules/peers"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
@@ -38,10 +39,19 @@ func update(d *state.Draft, name string, events *eventBatch) {
 	r.dismissExpired()
 	next := r.run()
 	d.ReviewOutageAt(name, r.Worker, r.again)
-	if state.Differs(old, next) {
-		d.PutOutage(name, next)
-		events.add(old, next)
+	if !state.Differs(old, next) {
+		return
 	}
+	switch {
+	case isNews(old, next) && old.Raised():
+		next.InIncident = incidents.Repeat(d, next)
+	case isNews(old, next):
+		next.InIncident = incidents.Join(d, next)
+	case old.Raised() && !next.Raised():
+		incidents.CountOutage(d, old)
+	}
+	d.PutOutage(name, next)
+	events.add(old, next)
 }
 
 // review works out the record that a subscription should have now. It changes a copy of the stored one.

@@ -8,6 +8,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/rules/deploys"
+	"github.com/coordsvc/coordsvc/internal/rules/incidents"
 	"github.com/coordsvc/coordsvc/internal/rules/notify"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
@@ -48,16 +49,16 @@ func updateStaffing(d *state.Draft, group string) {
 			next.Due = due.UTC()
 		} else {
 			next.Missing = *needed - d.Staff(group)
-			next.Lost = old.Lost
+			next.Lost, next.InIncident = old.Lost, old.InIncident
 		}
 	}
-	switch {
-	case next.Missing > old.Missing:
+	if next.Missing > old.Missing {
 		next.Lost = lastLost(&d.State, group, next.Missing)
-		d.Emit(model.EventSubscriptionUnderstaffed,
-			model.EventData{Group: group, Peers: next.Lost, Reason: notify.DescribeShortage(&d.State, group)})
-	case next.Missing == 0 && old.Missing > 0:
-		d.Emit(model.EventSubscriptionUnderstaffedEnded, model.EventData{Group: group, Peers: old.Lost})
+		if old.Missing == 0 {
+			next.InIncident = incidents.Join(d, &next)
+		} else {
+			next.InIncident = incidents.Repeat(d, &next)
+		}
 	}
 	switch {
 	case reflect.DeepEqual(old, next):
@@ -65,6 +66,15 @@ func updateStaffing(d *state.Draft, group string) {
 		d.PutStaffing(group, nil)
 	default:
 		d.PutStaffing(group, &next)
+	}
+	switch {
+	case next.Missing > old.Missing:
+		d.Emit(model.EventSubscriptionUnderstaffed, model.EventData{
+			Group: group, Incident: next.Incident, Peers: next.Lost, Reason: notify.DescribeShortage(&d.State, group),
+		})
+	case next.Missing == 0 && old.Missing > 0:
+		d.Emit(model.EventSubscriptionUnderstaffedEnded,
+			model.EventData{Group: group, Incident: old.Incident, Peers: old.Lost})
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/rules/incidents"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -88,6 +89,9 @@ func (a *alarmBuilder) wasAlertAfterRaised(alertAfter time.Duration) bool {
 
 func (a *alarmBuilder) store(ended model.EventType) {
 	a.Subscriptions = slices.Compact(slices.Sorted(slices.Values(a.Subscriptions)))
+	if a.Raised() && a.old.Raised() {
+		a.InIncident = a.old.InIncident
+	}
 	var record *state.PeerAlarm
 	if a.Raised() || !a.Due.IsZero() {
 		record = new(a.PeerAlarm)
@@ -97,13 +101,18 @@ func (a *alarmBuilder) store(ended model.EventType) {
 	}
 	data := model.EventData{Group: a.Group, InstanceID: a.InstanceID}
 	if a.Raised() && (!a.old.Raised() || len(state.Without(a.Subscriptions, a.old.Subscriptions)) > 0) {
-		data.Subscriptions = a.Subscriptions
+		if a.old.Raised() {
+			record.InIncident = incidents.Repeat(a.d, record)
+		} else {
+			record.InIncident = incidents.Join(a.d, record)
+		}
+		data.Subscriptions, data.Incident = a.Subscriptions, record.Incident
 		// Emit before storing the record, because a silence reads the old record to recognise a repeat.
 		a.d.Emit(a.Kind, data)
 	}
 	a.d.PutPeerAlarm(a.Name(), record)
 	if a.old.Raised() && !a.Raised() {
-		data.Subscriptions = a.old.Subscriptions
+		data.Subscriptions, data.Incident = a.old.Subscriptions, a.old.Incident
 		a.d.Emit(ended, data)
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/rules/incidents"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -29,7 +30,7 @@ func (r Rules) UpdateConflicts(d *state.Draft, group string, subs []string) {
 			d.EndConflict(name)
 			if c.Announced {
 				d.Emit(model.EventSubscriptionConflictResolved, model.EventData{
-					Group: group, Subscription: sub, Peers: by,
+					Group: group, Incident: c.Incident, Subscription: sub, Peers: by,
 				})
 			}
 		}
@@ -50,13 +51,16 @@ func (r Rules) AnnounceConflicts(d *state.Draft) {
 	for old := range state.WhileRoom(d, d.Conflicts.Unannounced(d.Now)) {
 		c := *old
 		c.Announced = longestOverlap(d, &c) >= r.Timeout(d, c.Group)
-		if !c.Announced {
+		if c.Announced {
+			c.InIncident = incidents.Join(d, &c)
+		} else {
 			c.AnnounceAt = r.afterNextHeartbeat(d, c.Group)
 		}
 		d.PutConflict(&c)
 		if c.Announced {
 			d.Emit(model.EventSubscriptionConflict, model.EventData{
-				Group: c.Group, Subscription: c.Subscription, Peers: rivalIDs(d, c.Group, c.Subscription),
+				Group: c.Group, Incident: c.Incident, Subscription: c.Subscription,
+				Peers: rivalIDs(d, c.Group, c.Subscription),
 			})
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/rules/incidents"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -87,10 +88,11 @@ func MarkPostponed(d *state.Draft, x *state.Placement, failedAt time.Time) {
 }
 
 func beginStall(d *state.Draft, s *state.Stall, reason string, behindSeconds float64) {
+	s.InIncident = incidents.Join(d, s)
 	d.PutStall(s.Name(), s)
 	d.Emit(model.EventSubscriptionStalled, model.EventData{
 		Group: s.Group, InstanceID: s.InstanceID, Subscription: s.Subscription, Position: &s.Position,
-		ProgressAt: model.OptionalTime(s.Since), BehindSeconds: behindSeconds, Reason: reason,
+		ProgressAt: model.OptionalTime(s.Since), BehindSeconds: behindSeconds, Reason: reason, Incident: s.Incident,
 	})
 }
 
@@ -123,7 +125,7 @@ func EndStall(d *state.Draft, s *state.Stall) {
 		d.EnqueuePlacement(state.Name(s.Group, s.Subscription)) // a hang may have ended in a postponed retry
 	}
 	d.Emit(model.EventSubscriptionStallEnded, model.EventData{
-		Group: s.Group, InstanceID: s.InstanceID, Subscription: s.Subscription,
+		Group: s.Group, InstanceID: s.InstanceID, Subscription: s.Subscription, Incident: s.Incident,
 	})
 }
 

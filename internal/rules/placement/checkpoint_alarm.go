@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/rules/incidents"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -94,11 +95,13 @@ func AnnounceCheckpointAlarms(d *state.Draft) {
 	for a := range state.WhileRoom(d, d.CheckpointAlarms.Due(d.Now)) {
 		k := model.SubscriptionKey{Group: a.Group, Subscription: a.Subscription}
 		if a.Raised {
-			events.add(k, a.Kind+"_ended", a.End)
+			events.add(k, a.Kind+"_ended", a.End, a.Incident)
 			d.PutCheckpointAlarm(a.Name(), nil)
 		} else {
-			events.add(k, a.Kind, a.Reason)
-			d.PutCheckpointAlarm(a.Name(), asRaised(*a, d.Now))
+			raised := asRaised(*a, d.Now)
+			raised.InIncident = incidents.Join(d, raised)
+			events.add(k, a.Kind, a.Reason, raised.Incident)
+			d.PutCheckpointAlarm(a.Name(), raised)
 		}
 		events.emit(d, 1)
 		if len(events[0].data.Subscriptions) == namesInEvent {

@@ -14,16 +14,16 @@ type batchedEvent struct {
 	data model.EventData
 }
 
-func (b *eventBatch) add(k model.SubscriptionKey, kind model.EventType, reason string) {
+func (b *eventBatch) add(k model.SubscriptionKey, kind model.EventType, reason, incident string) {
 	if n := len(*b); n > 0 {
 		last := &(*b)[n-1]
-		if last.kind == kind && last.data.Group == k.Group && last.data.Reason == reason {
+		if last.kind == kind && last.data.Group == k.Group && last.data.Incident == incident && last.data.Reason == reason {
 			last.data.Subscriptions = append(last.data.Subscriptions, k.Subscription)
 			return
 		}
 	}
 	*b = append(*b, batchedEvent{kind, model.EventData{
-		Group: k.Group, Subscriptions: []string{k.Subscription}, Reason: reason,
+		Group: k.Group, Incident: incident, Subscriptions: []string{k.Subscription}, Reason: reason,
 	}})
 }
 

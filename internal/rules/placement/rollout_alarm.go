@@ -5,6 +5,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/failures"
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/rules/incidents"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -17,9 +18,10 @@ func updateRolloutAlarm(d *state.Draft, group string) {
 	case old.FailingSince.IsZero():
 		r := *old
 		r.FailingSince = d.Now.UTC()
+		r.InIncident = incidents.Join(d, &r, d.Placements.FailingIn(&r)...)
 		d.PutRollout(&r)
 		d.Emit(model.EventRolloutFailing, model.EventData{
-			Group: group, Version: r.Version, Subscriptions: d.Placements.FailingIn(&r),
+			Group: group, Incident: r.Incident, Version: r.Version, Subscriptions: d.Placements.FailingIn(&r),
 		})
 		d.EmitVerdict(&r, model.VerdictFailing, DescribeFailures(&d.State, &r))
 	}
@@ -28,9 +30,10 @@ func updateRolloutAlarm(d *state.Draft, group string) {
 func endRolloutAlarm(d *state.Draft, group, reason string) {
 	if old := d.Rollouts.Failing(group); old != nil {
 		r := *old
-		r.FailingSince = time.Time{}
+		r.FailingSince, r.InIncident = time.Time{}, state.InIncident{}
 		d.PutRollout(&r)
-		d.Emit(model.EventRolloutFailingEnded, model.EventData{Group: group, Version: r.Version, Reason: reason})
+		d.Emit(model.EventRolloutFailingEnded,
+			model.EventData{Group: group, Incident: old.Incident, Version: r.Version, Reason: reason})
 		// Their retries of the new version were postponed while it was failing.
 		enqueueFailedOnNewVersion(d, &r, time.Time{})
 	}

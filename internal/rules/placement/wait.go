@@ -45,7 +45,7 @@ func (o *placementUpdate) expects(at time.Time, what string) {
 func (o *placementUpdate) endWaits(events *eventBatch) {
 	if o.Pause != nil && !o.Pause.Until.IsZero() && !o.waitsUntil(o.Pause.Until, "The pause ends.") {
 		o.endPause()
-		events.add(o.key(), model.EventSubscriptionResumed, "expired")
+		events.add(o.key(), model.EventSubscriptionResumed, "expired", "")
 	}
 	then := "It is retried."
 	switch {

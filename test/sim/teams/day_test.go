@@ -10,6 +10,7 @@ import (
 	"runtime"
 	"slices"
 	"strconv"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -66,6 +67,7 @@ func playDay(t *testing.T, seed uint64, census *census) {
 	d.job.stop()
 	d.checkAutomation()
 	d.checkOneAlarmEach()
+	d.checkPages()
 	d.checkCuts()
 	d.replacements = d.asWorkers(d.replacementRuns())
 	for _, x := range d.automation.dismissals {
@@ -215,7 +217,13 @@ func (d *day) setUp() {
 			return err
 		})
 	}
-	ownChat := webhook.Registration{URL: chatURL, Template: chatTemplate}
+	d.operate(func(ctx context.Context, r *replica) error {
+		_, err := r.hooks.Create(ctx, webhook.Registration{
+			URL: dutyURL, Format: "pagerduty", RoutingKey: strings.Repeat("k", 32), Groups: []string{group},
+		})
+		return err
+	})
+	ownChat := webhook.Registration{URL: chatURL, Template: keyedTemplate}
 	if d.Neighbours.Groups > 0 {
 		ownChat.Groups = []string{group}
 		d.setUpRoom()

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"io"
+	"maps"
 	"net/http"
 	"slices"
 	"strings"
@@ -11,22 +12,24 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/state"
 )
 
 const (
-	chatURL      = "http://127.0.0.1/chat"
-	roomURL      = "http://127.0.0.1/room"
-	pagerURL     = "http://127.0.0.1/pager"
-	monitorURL   = "http://127.0.0.1/ping"
-	chatTemplate = `{"type": "{{type}}", "status": "{{status}}", "text": "{{text}}"}`
+	chatURL       = "http://127.0.0.1/chat"
+	roomURL       = "http://127.0.0.1/room"
+	pagerURL      = "http://127.0.0.1/pager"
+	monitorURL    = "http://127.0.0.1/ping"
+	chatTemplate  = `{"type": "{{type}}", "status": "{{status}}", "text": "{{text}}"}`
+	keyedTemplate = `{"key": "{{key}}", "type": "{{type}}", "status": "{{status}}", "text": "{{text}}"}`
 	// hangs stands for the status of a chat that never responds.
 	hangs = -1
 )
 
 // message is what the chat shows.
 type message struct {
-	at                 time.Time
-	Type, Status, Text string
+	at                      time.Time
+	Key, Type, Status, Text string
 }
 
 func (m *message) fires() bool { return m.Status == "firing" }
@@ -51,6 +54,7 @@ type receivers struct {
 	log        func(format string, args ...any)
 	automation func(*http.Request) (status int, err error)
 	room       room
+	pager      pager
 
 	mu sync.Mutex
 	// chatStatus is the chat's response, or 0 while it works.
@@ -83,6 +87,9 @@ func (r *receivers) take(req *http.Request) (status int, err error) {
 	if strings.HasPrefix(req.URL.String(), automationURL) {
 		return r.automation(req)
 	}
+	if req.URL.String() == dutyURL {
+		return 0, r.pager.take(req.Body)
+	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if req.URL.String() == pagerURL {
@@ -109,21 +116,21 @@ func (r *receivers) take(req *http.Request) (status int, err error) {
 	return 0, err
 }
 
-// openAt returns the alarms whose last message up to a time has said that they are open.
+// openAt returns the alarms that the last message about each open incident has named, up to a time.
 func (r *receivers) openAt(t time.Time) map[string]bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	open := map[string]bool{}
+	byKey := map[string]string{}
 	for _, m := range r.messages {
 		switch {
 		case m.at.After(t):
 		case m.fires():
-			open[m.alarm()] = true
+			byKey[m.Key] = m.alarm()
 		default:
-			delete(open, m.alarm())
+			delete(byKey, m.Key)
 		}
 	}
-	return open
+	return state.Set(slices.Collect(maps.Values(byKey)))
 }
 
 // knowsWorkIsDown reports whether the chat shows such an alarm at a time.

@@ -1,0 +1,120 @@
+package notify
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/state"
+)
+
+// Share is the part of an incident's open alarms that passes one webhook's filters.
+type Share struct {
+	// Kinds has the kinds of those alarms, the most urgent first. Total adds up their counts.
+	Kinds []*Alarm
+	Total int
+
+	s   *state.State
+	key state.AlarmKey
+}
+
+// ShareOf returns what a webhook should know of an incident now.
+func ShareOf(s *state.State, w *state.Webhook, key state.AlarmKey) Share {
+	share := Share{s: s, key: key}
+	for _, a := range KindsIn(s, key.Incident) {
+		if takes(w, a, key.Group) {
+			share.Kinds = append(share.Kinds, a)
+			share.Total += a.CountIn(s, key)
+		}
+	}
+	return share
+}
+
+// KindsIn returns the kinds of an incident's open alarms, the most urgent first.
+func KindsIn(s *state.State, incident string) (kinds []*Alarm) {
+	for i := range alarms {
+		if s.OpenAlarms.Count(incident, alarms[i].Raised) > 0 {
+			kinds = append(kinds, &alarms[i])
+		}
+	}
+	return kinds
+}
+
+// Covers reports whether a webhook's filters let any alarm of an incident pass, including those that have ended.
+func Covers(w *state.Webhook, r *state.Incident) bool {
+	return slices.ContainsFunc(r.Kinds, func(kind model.EventType) bool {
+		return AlarmOf(kind) != nil && takes(w, AlarmOf(kind), r.Group)
+	})
+}
+
+// takes reports whether a chat or pager gets messages about a kind of alarm in a group.
+func takes(w *state.Webhook, a *Alarm, group string) bool {
+	return reaches(w, a.Raised, group) &&
+		(Subscribes(w, a.Raised) || w.Format != state.FormatPagerDuty && Subscribes(w, a.Ended))
+}
+
+// CountIn is like Open for one incident.
+func (a *Alarm) CountIn(s *state.State, key state.AlarmKey) int {
+	n := s.OpenAlarms.Count(key.Incident, a.Raised)
+	switch {
+	case n == 0:
+		return 0
+	case a.Raised == model.EventSubscriptionUnderstaffed: // one record counts all missing workers
+		return a.Open(s, key.Group)
+	}
+	return min(n, a.Open(s, key.Group)) // several workers may stall on one subscription
+}
+
+// RaisedAfter returns up to n subscriptions or workers whose alarm was raised after a ledger entry. It names only those
+// of the most urgent kind, the newest first. Any other new alarm appears as "".
+func (v *Share) RaisedAfter(entry uint64, n int) (names []string) {
+	for i, kind := range v.Kinds {
+		for a := range v.s.OpenAlarms.Newest(v.key.Incident, kind.Raised) {
+			if a.RaisedIn <= entry && entry > 0 || len(names) >= n {
+				break
+			}
+			if i > 0 && !kind.Raised.IsOfOutage() { // outages are the most urgent, and count as one kind
+				return append(names, "")
+			}
+			names = append(names, state.Without(kind.namesOf(v.s, v.key.Group, &a), names)...)
+		}
+	}
+	return names[:min(len(names), n)]
+}
+
+// namesOf returns what a message lists for an alarm.
+func (a *Alarm) namesOf(s *state.State, group string, open *state.OpenAlarm) (names []string) {
+	switch {
+	case a.Raised == model.EventSubscriptionUnderstaffed:
+		names = s.Staffings.Of(group).Lost
+	case a.Raised == model.EventRolloutFailing:
+		names = s.Placements.FailingIn(s.Rollouts.Failing(group))
+	case a.IsAboutWorkers():
+		return []string{open.Subject}
+	}
+	if len(names) == 0 {
+		return []string{open.Subscription}
+	}
+	return names
+}
+
+// newestEvent returns a substitute for the event of the share's most urgent alarm, with what a silence looks at.
+func (v *Share) newestEvent() (e model.Event) {
+	kind, group := v.Kinds[0], v.key.Group
+	e.Type = kind.Raised
+	for a := range v.s.OpenAlarms.Newest(v.key.Incident, kind.Raised) {
+		switch names := state.Without(kind.namesOf(v.s, group, &a), []string{""}); {
+		case isAboutBroken(e.Type):
+			e.Data.WebhookID = a.Subject
+		case e.Type == model.EventSubscriptionUnderstaffed:
+			e.Data.Peers = names
+		case kind.IsAboutWorkers():
+			e.Data.InstanceID = a.Subject
+			e.Data.Subscriptions = cmp.Or(v.s.PeerAlarms.Of(group, a.Subject, e.Type), &state.PeerAlarm{}).Subscriptions
+		default:
+			e.Data.InstanceID, e.Data.Subscriptions = a.Subject, names
+		}
+		break
+	}
+	return e
+}
