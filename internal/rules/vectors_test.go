@@ -71,6 +71,7 @@ func (w *world) entry(change func(d *state.Draft) error) error {
 	}
 	w.rules.Reconcile(&w.draft)
 	checkInvariants(w.t, &w.draft.State)
+	checkIncidents(w.t, &w.draft.State)
 	w.emitted, w.size = nil, 0
 	for key, value := range w.draft.Close() {
 		w.size += len(key) + len(value)

@@ -17,7 +17,7 @@ import (
 //	------------------------------------------  ------------------------------------------------
 //	has begun, or has ended                     is news, and goes before all others
 //	has been acknowledged                       is sent at once
-//	has at least doubled, and is no crash loop  is sent at once, unless the group was down already
+//	has at least doubled, and is no crash loop  is sent at once
 //	has a more urgent kind of alarm             is sent at once
 //	has grown, and the group has gone down      is sent at once
 //	has another count, or a new part            waits for updateAfter, or for the group's silence
@@ -169,7 +169,7 @@ func (a *alarmState) notBefore() (due time.Time) {
 	if !a.isUpdate() {
 		return due
 	}
-	hasDoubled := a.problem.Count >= 2*a.lastSentCount && !a.problem.NoticedSlowly && !a.wasDown
+	hasDoubled := a.problem.Count >= 2*a.lastSentCount && !a.problem.NoticedSlowly
 	if !hasDoubled && !a.hasGoneDown() && !a.isMoreUrgent() {
 		due = model.Later(due, d.CreatedAt.Add(updateAfter))
 	}

@@ -166,8 +166,8 @@ func TestAlarmState_PeopleGetTheStateAndNotTheLog(t *testing.T) {
 		"what stays is told after a minute": {
 			state.FormatSlack, []int{9, 6, 3}, []string{"1s " + down(9), "70s " + down(3)},
 		},
-		"twice as many can wait if the group is down already": {
-			state.FormatSlack, []int{2, 3, 4}, []string{"1s " + down(2), "71s " + down(4)},
+		"twice as many are told at once": {
+			state.FormatSlack, []int{2, 3, 4}, []string{"1s " + down(2), "21s " + down(4)},
 		},
 		"an equal count is not told again": {state.FormatSlack, []int{4, 5, 4}, []string{"1s " + down(4)}},
 		"a new alarm is news": {
@@ -185,22 +185,6 @@ func TestAlarmState_PeopleGetTheStateAndNotTheLog(t *testing.T) {
 			assert.Zero(t, c.webhook(c.hook.ID).Counts.Pending, name)
 		})
 	}
-}
-
-func TestAlarmState_TwiceAsManyAreToldAtOnce(t *testing.T) {
-	t.Parallel()
-	withChannel(t, state.FormatSlack, func(t *testing.T, c *channel) {
-		c.timeout = time.Hour // each worker sends only one heartbeat
-		c.restart()
-		c.serves("g", "works")
-		for i, n := range []int{2, 1, 1} {
-			c.stall("g", 10*i, n)
-			c.after(5 * time.Second)
-		}
-		assert.Equal(t, []string{
-			"0s g is degraded: 2 subscriptions are stalled.", "10s g is degraded: 4 subscriptions are stalled.",
-		}, c.after(0))
-	})
 }
 
 func TestFollowUp_AnAlarmThatEndsWhileItsMessageIsUnderWayIsResolved(t *testing.T) {

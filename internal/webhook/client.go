@@ -128,7 +128,7 @@ func (c *client) exchange(
 	defer resp.Body.Close()
 	timer := time.AfterFunc(bodyTimeout, cancel)
 	defer timer.Stop()
-	a := state.Attempt{Status: resp.StatusCode, Response: withoutSecrets(w, excerpt(resp.Body))}
+	a := state.Attempt{Status: resp.StatusCode, Response: excerpt(w, resp.Body)}
 	v := c.classify(resp, at)
 	a.RetryAfter = v.retryAfter
 	if !v.success {
@@ -217,13 +217,10 @@ func errorText(err error) string {
 	return err.Error()
 }
 
-// excerpt returns the first kilobyte of a response's body, and discards some of the rest.
-func excerpt(body io.Reader) string {
-	head, err := io.ReadAll(io.LimitReader(body, excerptBytes))
-	if err == nil {
-		_, _ = io.CopyN(io.Discard, body, drainBytes) // so that the connection can be reused
-	}
-	return escape(string(head), excerptBytes)
+// excerpt returns the first kilobyte of a response's body. It hides the secrets first, because the cut may split one.
+func excerpt(w *state.Webhook, body io.Reader) string {
+	head, _ := io.ReadAll(io.LimitReader(body, drainBytes)) // the part before an error is worth showing too
+	return escape(withoutSecrets(w, string(head)), excerptBytes)
 }
 
 // escape makes a receiver's text safe to show, by escaping control, format and invalid characters. It cuts the text at

@@ -1,6 +1,7 @@
 package webhook
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -16,4 +17,10 @@ func TestWithoutSecrets_HidesOnlyWhatTheAPINeverShows(t *testing.T) {
 	}
 	assert.Equal(t, "no prod key [redacted] or [redacted] at [redacted]?[redacted]",
 		withoutSecrets(w, "no prod key a1b2c3d4e5 or r0ut1ngk3y at /hooks/T0/x9kL?sig=4wZ7Qm"))
+}
+
+func TestExcerpt_HidesASecretThatTheCutWouldSplit(t *testing.T) {
+	t.Parallel()
+	body := strings.Repeat(".", excerptBytes-8) + "r0ut1ngk3y"
+	assert.NotContains(t, excerpt(&state.Webhook{RoutingKey: "r0ut1ngk3y"}, strings.NewReader(body)), "r0ut")
 }

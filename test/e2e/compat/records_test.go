@@ -18,6 +18,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/state"
 	"github.com/coordsvc/coordsvc/internal/state/seal"
 	"github.com/coordsvc/coordsvc/test/breaks"
@@ -146,11 +147,11 @@ func expectOutages(records map[string]any) {
 
 // withoutRetired removes the fields that a loaded record does not have any more.
 func withoutRetired(key string, record any) any {
+	inheritAlarmKeys(record)
 	parts := strings.Split(key, "/")
 	for _, path := range slices.Concat(state.RetiredFields(parts[0]), state.RetiredFields(parts[0]+"/"+parts[1])) {
 		remove(record, strings.Split(path, "."))
 	}
-	unwrapAlarmKeys(record)
 	if fields, is := record.(map[string]any); is && parts[1] == "job" && fields["last"] != nil { // it moves to runs
 		fields["runs"] = []any{fields["last"]}
 		delete(fields, "last")
@@ -164,15 +165,20 @@ func withoutRetired(key string, record any) any {
 	return record
 }
 
-// unwrapAlarmKeys replaces each object that has the key "later" by that key's value.
-func unwrapAlarmKeys(value any) {
+// inheritAlarmKeys replaces the key of each message by that of its inherited incident.
+func inheritAlarmKeys(value any) {
 	fields, _ := value.(map[string]any)
 	if later, wraps := fields["later"].(map[string]any); wraps {
 		delete(fields, "later")
 		maps.Copy(fields, later)
 	}
+	if kind, isKey := fields["alarm"].(string); isKey {
+		group, _ := fields["group"].(string)
+		clear(fields)
+		fields["incident"], fields["incident_group"] = state.InheritedIncident(model.EventType(kind), group), group
+	}
 	for _, inner := range fields {
-		unwrapAlarmKeys(inner)
+		inheritAlarmKeys(inner)
 	}
 }
 
