@@ -6595,8 +6595,8 @@ components:
         id: {type: string, description: 'The id, which the events of its alarms have as `incident`.'}
         group: {type: string, nullable: true, description: 'The group, or null if the incident is about coordsvc itself.'}
         state: {type: string, description: '`open`, `resolved` if all its work ran again at the end, or else `ended`.'}
-        summary: {type: string, description: 'What is wrong now. After the end, what was wrong first.'}
-        cause: {type: string, nullable: true, description: 'The cause of what `summary` says.'}
+        summary: {type: string, description: 'What is wrong now. After the end, what was wrong at the worst.'}
+        cause: {type: string, nullable: true, description: 'The cause. After the end, the first one.'}
         error: {type: string, nullable: true, description: 'The first error that a worker has reported.'}
         outcome: {type: string, nullable: true, description: 'How it has ended, in words. It is null until then.'}
         stopped_at: {type: string, format: date-time, description: 'When the trouble began.'}

@@ -22,13 +22,14 @@ type Incident struct {
 	Length time.Duration
 }
 
-// Summary returns what is wrong and why. After the end, it returns the first finding.
+// Summary returns what is wrong and why. After the end, it returns the largest finding, with the first cause.
 func (r *Incident) Summary() (what, cause string) {
 	switch {
 	case len(r.Problems) > 0:
 		return r.Problems[0].What, r.Problems[0].Cause
 	case len(r.Findings) > 0:
-		return r.Findings[0].What, r.Findings[0].Cause
+		largest := slices.MaxFunc(r.Findings, func(a, b state.Finding) int { return a.Count - b.Count })
+		return largest.What, r.Findings[0].Cause
 	}
 	return "the alarm " + string(r.Kinds[0]) + " was open during an upgrade", ""
 }

@@ -53,7 +53,7 @@ func sortWorstFirst(groups []standing) {
 }
 
 // RankedGroups returns one page of summaries: the groups with an alarm, the worst first, then those with a rollout, and
-// then the rest by name. With OnlyAlarmed, Total counts the open alarms instead of the groups.
+// then the rest by name.
 func (rd *Reader) RankedGroups(q GroupQuery) (list model.List[GroupSummary], err error) {
 	skip, err := strconv.Atoi(cmp.Or(q.Page.Cursor, "0"))
 	if err != nil || skip < 0 {
@@ -65,19 +65,13 @@ func (rd *Reader) RankedGroups(q GroupQuery) (list model.List[GroupSummary], err
 		if !q.selects(group) {
 			continue
 		}
-		switch s := standingOf(v, group); {
-		case q.OnlyAlarmed && s.alarms == 0:
-		case q.OnlyAlarmed:
-			list.Total += s.alarms
-			ranked = append(ranked, s)
-		default:
-			if s.alarms == 0 && shownRollout(v, group, rd.now()) != nil {
-				s.urgency = showsRollout
-			}
-			list.Total++
-			ranked = append(ranked, s)
+		s := standingOf(v, group)
+		if s.alarms == 0 && shownRollout(v, group, rd.now()) != nil {
+			s.urgency = showsRollout
 		}
+		ranked = append(ranked, s)
 	}
+	list.Total = len(ranked)
 	sortWorstFirst(ranked)
 	ranked = ranked[min(skip, len(ranked)):]
 	if len(ranked) > q.Page.Limit {

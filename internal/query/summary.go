@@ -106,8 +106,6 @@ type GroupQuery struct {
 	Group string
 	Team  model.Team
 	Page  model.Page
-	// OnlyAlarmed is for RankedGroups.
-	OnlyAlarmed bool
 }
 
 func (q *GroupQuery) selects(group string) bool {

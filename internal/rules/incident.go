@@ -47,7 +47,10 @@ func describeRaised(d *state.Draft) {
 		for _, t := range health.OfIncident(&d.State, d.Now, notify.KindsIn(&d.State, id), key) {
 			if slices.ContainsFunc(raised, func(a *state.OpenAlarm) bool { return incidents.IsSameKind(a.Kind, t.Event) }) {
 				cause := spelling.Shorten(age.ReplaceAllString(t.Cause, "$1 earlier"), causeBytes)
-				incidents.AddFinding(&r, state.Finding{At: d.Now.UTC(), Kind: t.Event, What: t.What, Cause: cause})
+				incidents.AddFinding(&r, state.Finding{
+					At: d.Now.UTC(), Kind: t.Event, What: t.What, Cause: cause, Count: t.Count,
+					GroupDown: r.FoundDown && d.Tally(r.Group).Working() == 0,
+				})
 			}
 		}
 		for _, a := range raised {

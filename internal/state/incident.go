@@ -56,6 +56,9 @@ type Finding struct {
 	Kind  model.EventType `json:"kind"`
 	What  string          `json:"what"`
 	Cause string          `json:"cause,omitempty"`
+	// Count is the number in What. GroupDown is true if none of the group's work got done.
+	Count     int  `json:"count,omitempty"`
+	GroupDown bool `json:"group_down,omitempty"`
 }
 
 // Deploy is what an incident remembers of a rollout, whose own record is deleted much sooner.

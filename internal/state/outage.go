@@ -30,6 +30,9 @@ type OutageAlarm struct {
 	// Since is when the trouble began, and RaisedAt when it raised the alarm.
 	Since    time.Time `json:"since,omitzero"`
 	RaisedAt time.Time `json:"raised_at,omitzero"`
+	// Counted is how much of the downtime since then the group's totals have already. It is negative if the work had
+	// stopped earlier.
+	Counted time.Duration `json:"counted_ns,omitempty"`
 	// Event is subscription.unserved or subscription.orphaned, and InstanceID is the worker in that event, or "". They
 	// don't change, because receivers pair the beginning and the end of an alarm by them.
 	Event      model.EventType `json:"event,omitempty"`

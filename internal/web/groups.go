@@ -12,19 +12,12 @@ import (
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
 
-// rankedGroups returns a page of the view's groups.
-func (p *screen) rankedGroups(cursor string, onlyAlarmed bool) model.List[query.GroupSummary] {
-	list, err := p.Reader.RankedGroups(query.GroupQuery{
-		Group: p.group(), OnlyAlarmed: onlyAlarmed,
-		Page: model.Page{Limit: groupsShown, Cursor: p.get(cursor)},
-	})
-	p.failed(err)
-	return list
-}
-
 // groupTable renders the groups in trouble first, then those with a rollout, and then the rest.
 func (p *screen) groupTable() node {
-	list := p.rankedGroups(paramFleet, false)
+	list, err := p.Reader.RankedGroups(query.GroupQuery{
+		Group: p.group(), Page: model.Page{Limit: groupsShown, Cursor: p.get(paramFleet)},
+	})
+	p.failed(err)
 	return when(list.Total > 0, table(p, paramFleet, "Groups", groupColumns(), list, p.groupRow))
 }
 

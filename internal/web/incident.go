@@ -38,7 +38,7 @@ func (p *screen) incidentSentence(r *query.Incident) node {
 	if r.IsOpen() {
 		return textf("It began {}.", p.ago(r.StoppedAt))
 	}
-	return textf("It lasted {}, and then {}.", durationText(r.Length), health.DescribeOutcome(&r.Incident))
+	return textf("It lasted {}. Outcome: {}.", durationText(r.Length), health.DescribeOutcome(&r.Incident))
 }
 
 func (p *screen) incidentFacts(r *query.Incident) []views.Fact {
@@ -51,6 +51,7 @@ func (p *screen) incidentFacts(r *query.Incident) []views.Fact {
 		fact("Began", p.clock(r.StoppedAt)), fact("First alarm", p.clock(r.OpenedAt)), fact("Ended", p.clock(r.EndedAt)),
 		fact("Deploy before it", p.deployLink(r)), fact("ID", name(r.ID)),
 		fact("First cause", when(!r.IsOpen(), span("long", cause))), fact("First error", span("long", name(r.Error))),
+		fact("Other incidents", when(!r.IsAboutService(), p.linkTo(p.at("/alarms", paramGroup, r.Group), "of this group"))),
 		fact("Subscriptions", span("long", firstFew(r.Subscriptions, r.Count, state.SubscriptionsListed, link))),
 	}
 }
@@ -117,10 +118,14 @@ func (p *screen) deployMoments(r *query.Incident) (moments []moment) {
 		one := &records[i]
 		isBefore := r.Deploy != nil && one.Number == r.Deploy.Number
 		if isBefore || one.BeganAt.After(r.StoppedAt) && one.BeganAt.Before(cmp.Or(r.EndedAt, p.now)) {
-			moments = append(moments, moment{
-				one.Start(), nodeOf("A deploy began"),
-				all(p.linkTo(p.rolloutView(one), rolloutName(one)), sentence(one.Phrase), subline(sentence(one.Detail))),
-			})
+			link := p.linkTo(p.rolloutView(one), rolloutName(one))
+			moments = append(moments, moment{one.Start(), nodeOf("A deploy began"), link})
+			if one.End != "" {
+				moments = append(moments, moment{
+					model.Later(one.EndedAt, one.MovedAt), nodeOf(pick(one.RolledBack, "Rolled back", "The deploy ended")),
+					all(link, sentence(one.Phrase), subline(sentence(one.Detail))),
+				})
+			}
 		}
 	}
 	return moments
@@ -134,7 +139,8 @@ func findingMoments(r *query.Incident) []moment {
 	for _, f := range r.Findings {
 		moments = append(moments, moment{
 			f.At, all(coloured(toneAlarm, "Alarm"), subline(string(f.Kind))),
-			all(sentence(capitalise(f.What)), subline(sentence(capitalise(f.Cause)))),
+			all(sentence(capitalise(f.What)), subline(sentence(f.Cause)),
+				subline(when(f.GroupDown, "The whole group was down."))),
 		})
 	}
 	return moments
@@ -190,7 +196,7 @@ func (p *screen) operatorMoments(r *query.Incident) (moments []moment, unlisted 
 		changes := record.Changes[:min(len(record.Changes), namesShown)]
 		moments = append(moments, moment{
 			record.At, all(cmp.Or(name(record.By), nodeOf("An operator")), subline(record.Action)),
-			all(join("", each(changes, changeText)),
+			all(join("", each(changes, briefChange)),
 				subline(plural(len(record.Changes)-len(changes), "and 1 more change", "and {} more changes"))),
 		})
 	}
@@ -198,4 +204,12 @@ func (p *screen) operatorMoments(r *query.Incident) (moments []moment, unlisted 
 		moments = append(moments, moment{ack.At, nodeOf("Acknowledged"), onIt(r)})
 	}
 	return moments, list.Total - len(list.Items)
+}
+
+// briefChange leaves out the fields of an object that was created or deleted, most of which are defaults.
+func briefChange(c model.Change) node {
+	if (c.Before == nil) == (c.After == nil) || c.Kind == "silence" {
+		return changeText(c)
+	}
+	return block("", all(c.Kind, span("name", name(c.Name)), dim(pick(c.Before == nil, "created", "deleted"))))
 }

@@ -67,7 +67,7 @@ func (s *stage) RankedGroups(q query.GroupQuery) (list model.List[query.GroupSum
 	for _, g := range groups {
 		if (q.Group == "" || q.Group == g.Group) && q.Team.Has(g.Group) {
 			list.Items = append(list.Items, g)
-			list.Total += pick(q.OnlyAlarmed, len(g.Health.Problems), 1)
+			list.Total++
 		}
 	}
 	slices.SortStableFunc(list.Items, func(a, b query.GroupSummary) int { return rank(&b) - rank(&a) })

@@ -1727,7 +1727,7 @@ type Incident struct {
 	// Alarms The types of the events that have raised its alarms.
 	Alarms []string `json:"alarms"`
 
-	// Cause The cause of what `summary` says.
+	// Cause The cause. After the end, the first one.
 	Cause *string `json:"cause"`
 
 	// DurationSeconds The time from `stopped_at` until the end, or until now.
@@ -1772,7 +1772,7 @@ type Incident struct {
 	// Subscriptions Its first 20 subscriptions.
 	Subscriptions []string `json:"subscriptions"`
 
-	// Summary What is wrong now. After the end, what was wrong first.
+	// Summary What is wrong now. After the end, what was wrong at the worst.
 	Summary string `json:"summary"`
 }
 

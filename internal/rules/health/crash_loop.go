@@ -32,10 +32,10 @@ func (t *Problem) describeCrashLoop(s *state.State, now time.Time, some []*state
 		} else { // the team has already rolled it back, or deployed it again
 			t.Advice = ""
 		}
-		t.Rollout = r.Number
+		t.namesRollout = true
 	case r != nil && r.Version == version:
 		t.Cause += "; " + describeDeployAge(r, now)
-		t.Rollout = r.Number
+		t.namesRollout = true
 	case version != "" && loop.Inherited > 0:
 		t.Cause += ", with version " + version
 	}
@@ -51,7 +51,7 @@ func (t *Problem) describeBadRollout(s *state.State, now time.Time, group string
 	if j := deploys.JudgeRollout(s, r, now); j.Outlook.HasBadRuns() || j.Outlook == model.OutlookUndone {
 		t.Cause += "; " + j.String()
 		t.Advice = "Read the logs of the new workers, and roll their version back if it is the cause."
-		t.Rollout = r.Number
+		t.namesRollout = true
 	}
 }
 

@@ -61,12 +61,12 @@ func (t *Problem) describeOutages(s *state.State, now time.Time, group string, w
 		switch {
 		case words.cause == state.JobInTrouble, words.cause == state.SharedID:
 		case words.cause != state.CrashLoop && words.cause != state.KeepsStopping && part.describeCut(s, now, group):
-		case part.Rollout == 0 && t.Rollout == 0:
+		case !part.namesRollout && !t.namesRollout:
 			part.describeBadRollout(s, now, group)
 		}
 		t.Parts = append(t.Parts, part)
 		causes, advice = append(causes, part.Cause), append(advice, part.Advice)
-		t.Rollout = cmp.Or(t.Rollout, part.Rollout)
+		t.namesRollout = t.namesRollout || part.namesRollout
 		t.NoticedSlowly = t.NoticedSlowly || part.NoticedSlowly
 	}
 	t.What = t.Parts[0].What

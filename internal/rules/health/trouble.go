@@ -31,8 +31,8 @@ type Problem struct {
 	Worker string
 	// Refusal is the part of Cause that describes a rejected heartbeat, or "".
 	Refusal string
-	// Rollout is the Number of the rollout that Cause names, or 0.
-	Rollout uint64
+	// namesRollout is true if Cause names a rollout.
+	namesRollout bool
 	// NoticedSlowly is true if Count may keep rising although nothing is getting worse, because each crash loop is
 	// detected only at its third crash.
 	NoticedSlowly bool

@@ -143,7 +143,7 @@ func TestReportOn_SplitsAnOutageAtMidnightAndSaysWhatItCovers(t *testing.T) {
 	n := newNight("a", "b")
 	began := n.Now
 	n.pass(3 * time.Hour)
-	CountOutage(n.Draft, &state.Outage{Group: "g", Subscription: "a", Cause: state.NoWorker, Since: began.Add(30 * time.Minute)})
+	CountOutage(n.Draft, &state.Outage{Group: "g", Subscription: "a", Cause: state.NoWorker, Since: began.Add(30 * time.Minute)}, nil)
 	n.pass(time.Hour)
 	r := ReportOn(&n.State, n.Now, "g", 30)
 	assert.Equal(t, began, r.Since)
@@ -166,4 +166,39 @@ func TestUpdateTotals_CountsEachSizeForItsOwnTime(t *testing.T) {
 	UpdateTotals(n.Draft)
 	n.pass(10 * time.Minute)
 	assert.EqualValues(t, 20*60+3*10*60, ReportOn(&n.State, n.Now, "g", 1).Total.Wanted)
+}
+
+func TestCountOutage_CountsEachCauseForItsOwnTime(t *testing.T) {
+	t.Parallel()
+	n := newNight("a")
+	stopping := &state.Outage{Group: "g", Subscription: "a", Cause: state.KeepsStopping, Since: n.Now, Down: time.Minute}
+	n.pass(30 * time.Minute)
+	down := &state.Outage{Group: "g", Subscription: "a", Cause: state.NoWorker, Since: stopping.Since}
+	CountOutage(n.Draft, stopping, down)
+	n.pass(10 * time.Minute)
+	CountOutage(n.Draft, down, nil)
+	assert.EqualValues(t, 11*60, ReportOn(&n.State, n.Now, "g", 1).Total.Down)
+}
+
+func TestCountOutage_LeavesOutWhatAnEarlierIncidentHasHad(t *testing.T) {
+	t.Parallel()
+	n := newNight("a")
+	loop := &state.Outage{
+		Group: "g", Subscription: "a", Cause: state.CrashLoop, Since: n.Now, Event: model.EventSubscriptionOrphaned,
+	}
+	n.pass(5 * time.Minute)
+	n.PutIncident(&state.Incident{
+		ID: "first", Group: "g", Kinds: []model.EventType{model.EventSubscriptionOrphaned}, Subscriptions: []string{"a"},
+		StoppedAt: loop.Since, CalmSince: n.Now, EndedAt: n.Now,
+	})
+	n.pass(time.Minute)
+	CountOutage(n.Draft, nil, loop)
+	assert.Equal(t, 5*time.Minute, loop.Counted)
+}
+
+func TestEnd_CountsNothingAsDownThatRunsAgain(t *testing.T) {
+	t.Parallel()
+	n := newNight("a", "b", "c")
+	End(n.Draft, &state.Incident{ID: "i", Group: "g", Subscriptions: []string{"a"}, Count: 3, Outcome: state.Outcome{Down: 2}})
+	assert.Equal(t, state.Outcome{Running: 3}, n.Incidents.Get("i").Outcome)
 }

@@ -1,6 +1,7 @@
 package incidents
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/base32"
 	"fmt"
@@ -44,8 +45,7 @@ func Join(d *state.Draft, record Record, more ...string) state.InIncident {
 	if !slices.Contains(r.Kinds, a.Kind) {
 		r.Kinds = append(slices.Clip(r.Kinds), a.Kind)
 	}
-	// An alarm can date its trouble from before an earlier incident, as the third crash of a loop does.
-	r.StoppedAt = model.Earlier(r.StoppedAt, a.Since.UTC())
+	r.StoppedAt = model.Earlier(r.StoppedAt, troubleBegan(&d.State, &a).UTC())
 	a.Incident = r.ID
 	return add(d, &r, &a)
 }
@@ -70,6 +70,31 @@ func add(d *state.Draft, r *state.Incident, a *state.OpenAlarm) state.InIncident
 	d.PutIncident(r)
 	d.RaisedAlarms = append(d.RaisedAlarms, *a)
 	return state.InIncident{Incident: r.ID, RaisedIn: d.Number}
+}
+
+// troubleBegan returns when the trouble of a new alarm began. Work has stopped when its worker fell silent, and not only
+// at the timeout. A crash loop begins with its first crash, but no time belongs to two incidents.
+func troubleBegan(s *state.State, a *state.OpenAlarm) time.Time {
+	began := a.Since
+	if !a.Kind.IsOfOutage() || a.Subscription == "" {
+		return began
+	}
+	if p := s.Peers.OrphanOwner(a.Group, a.Subscription); p != nil && p.TimedOut() && !p.LastSeen.IsZero() {
+		if o := p.RefTo(p.Episode.Find(a.Subscription)); !o.Dropped && o.State != model.OrphanResolved {
+			began = model.Earlier(began, cmp.Or(p.SilentSince, p.LastSeen))
+		}
+	}
+	for _, r := range earlierOutages(s, a.Group, a.Subscription) {
+		began = model.Later(began, r.CalmSince)
+	}
+	return began
+}
+
+// earlierOutages returns those of a group's last few incidents in which a subscription had an outage.
+func earlierOutages(s *state.State, group, sub string) []*state.Incident {
+	return slices.DeleteFunc(s.Incidents.NewestIn(group, false).First(state.LoopCrashes), func(r *state.Incident) bool {
+		return !slices.Contains(r.Subscriptions, sub) || !slices.ContainsFunc(r.Kinds, model.EventType.IsOfOutage)
+	})
 }
 
 // findsGroupDown reports whether no work of a group gets done, with the alarm that is being raised.

@@ -28,14 +28,13 @@ const (
 func IsSameKind(a, b model.EventType) bool { return a == b || a.IsOfOutage() && b.IsOfOutage() }
 
 // AddFinding records what is wrong after an incident has gained alarms. The alarms of one failure are raised one by
-// one, so a finding replaces one of its kind from the last minute.
+// one, so a finding replaces one of its kind from the last minute, except for the first, which has paged.
 func AddFinding(r *state.Incident, f state.Finding) {
 	r.Findings = slices.Clone(r.Findings)
 	for i, earlier := range r.Findings {
-		if IsSameKind(earlier.Kind, f.Kind) && f.At.Sub(earlier.At) < time.Minute {
-			f.At = earlier.At
-			r.Findings[i] = f
-			return
+		if i > 0 && IsSameKind(earlier.Kind, f.Kind) && f.At.Sub(earlier.At) < time.Minute {
+			r.Findings = slices.Delete(r.Findings, i, i+1)
+			break
 		}
 	}
 	r.Findings = append(r.Findings[:min(len(r.Findings), FindingsKept-1)], f)
@@ -114,6 +113,12 @@ func End(d *state.Draft, old *state.Incident) {
 	for _, sub := range r.Subscriptions {
 		CountOutcome(&d.State, &r, sub)
 	}
+	// The others were counted when their alarms ended, and may have returned or failed again since.
+	o := &r.Outcome
+	o.Paused = min(o.Paused, r.Count)
+	o.Dismissed = min(o.Dismissed, r.Count-o.Paused)
+	o.Down = min(o.Down, r.Count-o.Paused-o.Dismissed, d.WantedCount(r.Group)-d.Tally(r.Group).Working())
+	o.Running = r.Count - o.Paused - o.Dismissed - o.Down
 	hasWorker := d.Staff(r.Group)+d.Peers.CountWithStatus(r.Group, model.StatusHealthy) > 0
 	if r.Count == 0 && r.FoundDown && !hasWorker { // somebody has accepted that the group has no worker
 		r.Outcome.Dismissed = cmp.Or(r.Outcome.Dismissed, 1)

@@ -64,16 +64,26 @@ func (t *totals) dayOf(at time.Time) *state.Day {
 	return &t.Days[i]
 }
 
-// addOutage adds the time from an outage's beginning until now.
-func (t *totals) addOutage(o *state.Outage, size int) {
-	share := 1.0
-	switch {
-	case o.Subscription == state.AnyWork && size > 0: // the subscriptions have outages of their own
-		return
-	case o.Cause == state.KeepsStopping: // the work has run between its stops
-		share = min(1, o.DownUntil(t.now).Seconds()/max(1, t.now.Sub(o.Since).Seconds()))
+// downtimeOf returns for how long an outage's work has been down by its current cause.
+func downtimeOf(o *state.Outage, now time.Time) time.Duration {
+	if o.Cause == state.KeepsStopping {
+		return o.DownUntil(now)
 	}
-	t.spread(o.Since, func(d *state.Day, seconds int64) { d.Down += int64(share * float64(seconds)) })
+	return now.Sub(o.Since)
+}
+
+// addOutage adds the part of an outage that is not counted yet.
+func (t *totals) addOutage(o *state.Outage, size int) {
+	down := downtimeOf(o, t.now) - o.Counted
+	if down <= 0 || o.Subscription == state.AnyWork && size > 0 { // the subscriptions have outages of their own
+		return
+	}
+	from := t.now.Add(-down)
+	if o.Cause == state.KeepsStopping { // the work has run between its stops
+		from = model.Earlier(from, o.Since)
+	}
+	share := down.Seconds() / t.now.Sub(from).Seconds()
+	t.spread(from, func(d *state.Day, seconds int64) { d.Down += int64(share * float64(seconds)) })
 }
 
 func (t *totals) store(d *state.Draft) {
@@ -81,11 +91,25 @@ func (t *totals) store(d *state.Draft) {
 	d.PutReliability(t.Group, &t.Reliability)
 }
 
-// CountOutage adds an outage whose alarm has just ended to its group's totals.
-func CountOutage(d *state.Draft, o *state.Outage) {
-	t := totalsOf(&d.State, d.Now, o.Group, d.KnownSize(o.Group))
-	t.addOutage(o, d.KnownSize(o.Group))
-	t.store(d)
+// CountOutage adds an outage to its group's totals when its alarm ends or gets another cause, and sets the Counted of
+// the next record. Either may be nil.
+func CountOutage(d *state.Draft, old, next *state.Outage) {
+	switch {
+	case !old.Raised() && next.Raised() && next.Cause == state.KeepsStopping:
+		for _, r := range earlierOutages(&d.State, next.Group, next.Subscription) {
+			next.Counted += max(r.CalmSince.Sub(model.Later(r.StoppedAt, next.Since)), 0)
+		}
+	case !old.Raised() && next.Raised():
+		a, _ := next.Alarm()
+		next.Counted = troubleBegan(&d.State, &a).Sub(next.Since)
+	case old.Raised() && (!next.Raised() || next.Cause != old.Cause):
+		t := totalsOf(&d.State, d.Now, old.Group, d.KnownSize(old.Group))
+		t.addOutage(old, d.KnownSize(old.Group))
+		t.store(d)
+		if next.Raised() {
+			next.Counted = downtimeOf(next, d.Now)
+		}
+	}
 }
 
 func countIncident(d *state.Draft, group string) {

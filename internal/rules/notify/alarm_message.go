@@ -24,7 +24,8 @@ func AlarmKeyOf(w *state.Webhook, e *model.Event) state.AlarmKey {
 }
 
 // mergeIntoQueuedMessage reports whether a message about the incident is already queued, so that no new one is needed. If
-// that message has been failing, its retry schedule is reset, as it would be for a new message.
+// that message has been failing, its retry schedule is reset, as it would be for a new message. It also stops being a
+// catch-up message, which could wait for a silence that does not cover the new event.
 func mergeIntoQueuedMessage(d *state.Draft, webhook string, alarmKey state.AlarmKey) (joined bool) {
 	if alarmKey.IsZero() {
 		return false
@@ -37,8 +38,9 @@ func mergeIntoQueuedMessage(d *state.Draft, webhook string, alarmKey state.Alarm
 	if old == nil {
 		return d.HasUnsent(webhook, alarmKey)
 	}
-	if old.NextAttemptAt.After(d.Now) && !d.Full() {
+	if old.CatchesUp || old.NextAttemptAt.After(d.Now) && !d.Full() {
 		sooner := *old
+		sooner.CatchesUp = false
 		sooner.NextAttemptAt = d.Now.UTC()
 		sooner.FailuresInARow = 0
 		d.PutDelivery(&sooner)

@@ -38,9 +38,7 @@ func (r Rules) SpreadNews(d *state.Draft) {
 			if last == nil || last.Told == 0 || last.ToldThrough >= old.NewsIn || w.Deleted {
 				continue
 			}
-			if !mergeIntoQueuedMessage(d, id, key) {
-				r.catchUp(d, w, key)
-			}
+			r.catchUp(d, w, key)
 			if d.Full() {
 				return
 			}
@@ -56,12 +54,12 @@ func (r Rules) catchUp(d *state.Draft, w *state.Webhook, key state.AlarmKey) {
 	isNewToReceiver := share.Total > 0 && w.NewReceiver
 	pending := d.Deliveries.MessageAbout(w.ID, key, state.DeliveryPending)
 	switch {
-	case pending != nil && isNewToReceiver && !pending.ToNewReceiver:
+	case pending != nil && isNewToReceiver && !pending.ToNewReceiver && !pending.Reminder:
 		redirected := *pending
 		redirected.ToNewReceiver = true
 		d.PutDelivery(&redirected)
 		return
-	case pending != nil && pending.Reminder && share.Total == 0:
+	case pending != nil && pending.Reminder:
 		d.ForgetDelivery(pending.ID)
 	case pending != nil, d.HasUnsent(w.ID, key):
 		return
@@ -69,7 +67,7 @@ func (r Rules) catchUp(d *state.Draft, w *state.Webhook, key state.AlarmKey) {
 	var e model.Event
 	switch last := d.Deliveries.MessageAbout(w.ID, key, state.DeliveryDelivered); {
 	case share.Total > 0:
-		e = share.newestEvent()
+		e = share.eventFor(d)
 		if isAboutBroken(e.Type) && !wantsEvent(&d.State, w, withKey(d, e, key)) {
 			return
 		}

@@ -2,6 +2,7 @@ package notify
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"time"
 
@@ -18,21 +19,22 @@ const (
 	FarewellFor = time.Hour
 	// maxFarewells keeps the copy's record within the size of a ledger entry.
 	maxFarewells = 2000
+	// maxCopies limits the copies of one owner, which count against no quota.
+	maxCopies = 50
 )
 
 // BeginFarewell leaves a copy of a webhook as it is before a change. A disabled one must not be called.
 func BeginFarewell(d *state.Draft, old *state.Webhook) {
 	keys := d.Deliveries.ReportedOpen(old.ID)
-	for waiting := range d.Deliveries.AboutAlarms(old.ID) {
-		keys = append(keys, waiting.AlarmKey)
+	if old.Format == state.FormatPagerDuty { // a trigger may be under way, and a needless resolve does no harm
+		for waiting := range d.Deliveries.AboutAlarms(old.ID) {
+			keys = append(keys, waiting.AlarmKey)
+		}
+		for eventKey := range d.Unsent.AboutAlarms(old.ID) {
+			keys = append(keys, d.Unsent.AlarmKeyOf(eventKey))
+		}
 	}
-	for eventKey := range d.Unsent.AboutAlarms(old.ID) { // its first attempt may be under way
-		keys = append(keys, d.Unsent.AlarmKeyOf(eventKey))
-	}
-	if old.Format != state.FormatPagerDuty { // a chat would show the end of something that it has never shown
-		keys = d.Deliveries.ReportedOpen(old.ID)
-	}
-	if len(keys) == 0 || !old.Enabled {
+	if len(keys) == 0 || !old.Enabled || countFarewells(&d.State, old.Owner()) >= maxCopies {
 		return
 	}
 	slices.SortFunc(keys, func(a, b state.AlarmKey) int { return cmp.Compare(a.Incident, b.Incident) })
@@ -77,10 +79,24 @@ func HasTwin(s *state.State, w *state.Webhook, key state.AlarmKey) bool {
 		return false
 	}
 	for id, other := range s.Webhooks.All() {
-		isSameReceiver := other.URL == w.URL && other.RoutingKey == w.RoutingKey && other.Format == w.Format
-		if id != w.ID && other.Enabled && isSameReceiver && ShareOf(s, other, key).Total > 0 {
+		if id != w.ID && other.Enabled && isSameReceiver(w, other) && ShareOf(s, other, key).Total > 0 {
 			return true
 		}
 	}
 	return false
+}
+
+// isSameReceiver compares more for templates, which often have their destination in a header or in the body.
+func isSameReceiver(a, b *state.Webhook) bool {
+	return a.URL == b.URL && a.RoutingKey == b.RoutingKey && a.Format == b.Format &&
+		(a.Format != state.FormatTemplate || a.Template == b.Template && maps.Equal(a.Headers, b.Headers))
+}
+
+func countFarewells(s *state.State, owner string) (n int) {
+	for id := range s.Webhooks.Deleted() {
+		if w := s.Webhooks.Get(id); w.Farewell != nil && w.Owner() == owner {
+			n++
+		}
+	}
+	return n
 }

@@ -1,7 +1,6 @@
 package notify
 
 import (
-	"cmp"
 	"slices"
 
 	"github.com/coordsvc/coordsvc/internal/model"
@@ -21,11 +20,13 @@ type Share struct {
 // ShareOf returns what a webhook should know of an incident now.
 func ShareOf(s *state.State, w *state.Webhook, key state.AlarmKey) Share {
 	share := Share{s: s, key: key}
-	for _, a := range KindsIn(s, key.Incident) {
-		if takes(w, a, key.Group) {
-			share.Kinds = append(share.Kinds, a)
-			share.Total += a.CountIn(s, key)
-		}
+	share.Kinds = slices.DeleteFunc(KindsIn(s, key.Incident), func(a *Alarm) bool { return !takes(w, a, key.Group) })
+	// An alarm of which the webhook takes only the end must not keep it from hearing of the others.
+	if isTold := func(a *Alarm) bool { return Subscribes(w, a.Raised) }; slices.ContainsFunc(share.Kinds, isTold) {
+		share.Kinds = slices.DeleteFunc(share.Kinds, func(a *Alarm) bool { return !isTold(a) })
+	}
+	for _, a := range share.Kinds {
+		share.Total += a.CountIn(s, key)
 	}
 	return share
 }
@@ -98,23 +99,37 @@ func (a *Alarm) namesOf(s *state.State, group string, open *state.OpenAlarm) (na
 	return names
 }
 
-// newestEvent returns a substitute for the event of the share's most urgent alarm, with what a silence looks at.
-func (v *Share) newestEvent() (e model.Event) {
-	kind, group := v.Kinds[0], v.key.Group
-	e.Type = kind.Raised
-	for a := range v.s.OpenAlarms.Newest(v.key.Incident, kind.Raised) {
-		switch names := state.Without(kind.namesOf(v.s, group, &a), []string{""}); {
-		case isAboutBroken(e.Type):
-			e.Data.WebhookID = a.Subject
-		case e.Type == model.EventSubscriptionUnderstaffed:
-			e.Data.Peers = names
-		case kind.IsAboutWorkers():
-			e.Data.InstanceID = a.Subject
-			e.Data.Subscriptions = cmp.Or(v.s.PeerAlarms.Of(group, a.Subject, e.Type), &state.PeerAlarm{}).Subscriptions
-		default:
-			e.Data.InstanceID, e.Data.Subscriptions = a.Subject, names
+// eventFor returns a substitute for the event of the share's most urgent alarm that no silence covers. If it finds none,
+// it returns one that is covered, so that the message waits for that silence.
+func (v *Share) eventFor(d *state.Draft) (e model.Event) {
+	for _, kind := range v.Kinds {
+		read := 0
+		for a := range v.s.OpenAlarms.Newest(v.key.Incident, kind.Raised) {
+			e = kind.eventOf(v.s, v.key.Group, &a)
+			if matchingSilence(d, &e) == nil {
+				return e
+			}
+			read++
+			if read == maxSampled {
+				break
+			}
 		}
-		break
 	}
 	return e
+}
+
+// eventOf returns an event with those fields of an open alarm that a silence looks at.
+func (a *Alarm) eventOf(s *state.State, group string, open *state.OpenAlarm) model.Event {
+	data := model.EventData{Group: group}
+	switch names := state.Without(a.namesOf(s, group, open), []string{""}); {
+	case isAboutBroken(a.Raised):
+		data.WebhookID = open.Subject
+	case a.Raised == model.EventSubscriptionUnderstaffed:
+		data.Peers = names
+	case a.IsAboutWorkers():
+		data.InstanceID, data.Subscriptions = open.Subject, s.PeerAlarms.Of(group, open.Subject, a.Raised).Subscriptions
+	default:
+		data.InstanceID, data.Subscriptions = open.Subject, names
+	}
+	return model.Event{Type: a.Raised, Data: data}
 }

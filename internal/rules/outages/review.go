@@ -47,9 +47,8 @@ func update(d *state.Draft, name string, events *eventBatch) {
 		next.InIncident = incidents.Repeat(d, next)
 	case isNews(old, next):
 		next.InIncident = incidents.Join(d, next)
-	case old.Raised() && !next.Raised():
-		incidents.CountOutage(d, old)
 	}
+	incidents.CountOutage(d, old, next)
 	d.PutOutage(name, next)
 	events.add(old, next)
 }

@@ -123,6 +123,20 @@ func TestIncidents_EachFailurePagesOnce(t *testing.T) {
 			x.runAll(3, ownWork)
 			time.Sleep(30 * time.Minute)
 		}},
+		"a pager is added during a silence, and work outside it fails": {1, 1, 1, func(x *script) {
+			x.remove(x.pagerID)
+			x.runAll(3, ownWork)
+			x.do(func(ctx context.Context, r *replica) error {
+				_, err := r.hooks.CreateSilence(ctx,
+					webhook.SilenceCreate{Group: group, InstanceID: "w0", Duration: new(time.Hour), Reason: "kernel"})
+				return err
+			})
+			x.kill(time.Minute, "w0")
+			x.addPager()
+			time.Sleep(time.Minute)
+			assert.Empty(x.t, x.receivers.pager.pages())
+			x.kill(time.Minute, "w1")
+		}},
 		"a pager takes only subscription.unserved": {1, 4, 0, func(x *script) {
 			x.patch(x.pagerID, &webhook.Patch{EventTypes: &[]string{"subscription.unserved"}})
 			x.declare(func(w *model.Workload) { w.Subscriptions = ownWork(0) })
@@ -292,7 +306,7 @@ func TestReliability_AddsUpOutagesAndNotIncidents(t *testing.T) {
 		x.runAll(5, ownWork)
 		x.kill(30*time.Minute, "w0")
 		open := x.reader().Reliability(group, 30)
-		assert.InDelta(t, 2*30*60, open.Total.Down, 2*20, "an open outage counts")
+		assert.InDelta(t, 2*30*60, open.Total.Down, 2*6, "an open outage counts")
 
 		x.service.stop(0, true)
 		x.service.start(x.t.Context(), 1)
