@@ -1625,7 +1625,8 @@ paths:
       summary: Dismiss a subscription's outage
       description: |
         For a job, this accepts its trouble and starts its period again, so the job is still watched. For any other
-        subscription, it dismisses all unresolved orphans. If nothing is wrong, the call changes nothing.
+        subscription, it dismisses all unresolved orphans, and ends the alarm of work that is failing or too far behind.
+        If nothing is wrong, the call changes nothing.
       requestBody:
         required: false
         content:
@@ -4913,6 +4914,7 @@ components:
           minimum: 0
           default: 0
           description: The worker's load, as a finite number where 1 is full. The service only shows it.
+        messages: {$ref: '#/components/schemas/MessageCounts'}
         progress:
           type: integer
           format: int64
@@ -5644,6 +5646,14 @@ components:
           maximum: 604800
           description: >-
             How long work may be in flight without progress. 0 turns the check off. The default is the service's setting.
+        max_behind_seconds:
+          type: number
+          format: double
+          minimum: 0
+          maximum: 2592000
+          description: >-
+            A subscription whose `behind_seconds` has exceeded this for `alert_after` without shrinking raises
+            `subscription.stalled`. The default is 0, which means no limit.
         report_within_seconds:
           type: number
           format: double
@@ -5694,6 +5704,7 @@ components:
         report_within_seconds: {type: number, format: double}
         keep_removed_seconds: {type: number, format: double, description: 'Absent if it is 0.'}
         dismiss_after_seconds: {type: number, format: double, description: 'Absent if it is 0.'}
+        max_behind_seconds: {type: number, format: double, description: 'Absent if it is 0.'}
         stable_for_seconds: {type: number, format: double}
         min_workers: {type: integer, description: 'Absent unless the workload sets it.'}
         shared_subscriptions: {type: boolean, description: 'Absent if it is false.'}
@@ -5987,7 +5998,7 @@ components:
           description: |
             Why it is missing: `no_worker`, `no_room`, `gathering`, `starting`, `stopping`, `failed`, `failing`,
             `resting`, `awaiting_return` or `claimed`. A `failing` one has had two bad runs in a row, and stays missing
-            until a run has lasted. More may be added.
+            until a run has lasted. Work that has a worker can be `messages_fail` or `behind`. More may be added.
         failure: {type: string, nullable: true, description: 'The reason of its newest refusal or failed start. Null again after it was served for ten minutes.'}
         retry_at: {type: string, format: date-time, nullable: true, description: 'When a rest or a wait ends.'}
         pause:
@@ -6585,6 +6596,14 @@ components:
           x-go-type: '*Claim'
           x-go-type-skip-optional-pointer: true
           anyOf: [{$ref: '#/components/schemas/Claim'}, {type: object, nullable: true, enum: [null]}]
+    MessageCounts:
+      type: object
+      description: |
+        The messages that a watched worker has finished since its process began. A message counts once, when it succeeds
+        or is given up, and a retry counts as neither. If more than half keep failing, the work is failing.
+      properties:
+        succeeded: {type: integer, format: int64, minimum: 0, maximum: 9007199254740991, description: 'How many have succeeded.'}
+        failed: {type: integer, format: int64, minimum: 0, maximum: 9007199254740991, description: 'How many were given up.'}
     Incident:
       type: object
       description: One occasion on which a group needed a person.

@@ -20,7 +20,7 @@ func (w *Worker) buildHeartbeat() *rest.HeartbeatRequest {
 		w.checkCutOff()
 	}
 	s := &w.state
-	m := &rest.HeartbeatRequest{Progress: s.progress}
+	m := &rest.HeartbeatRequest{Progress: s.progress, Messages: s.messages}
 	m.Group = &w.opts.Group
 	m.InstanceID = w.InstanceID()
 	m.Incarnation = &w.opts.Incarnation

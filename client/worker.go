@@ -55,6 +55,7 @@ type state struct {
 	labels        map[string]string
 	inFlight      *int64
 	progress      *int64
+	messages      *rest.MessageCounts
 	loadFactor    *float64
 	isLeader      *bool
 	// starting has the subscription that OnClaim is starting right now.
@@ -288,6 +289,14 @@ func (s *state) setInFlight(n int64) {
 
 // SetProgress sets a count of finished work. The service uses it to detect a stuck worker.
 func (w *Worker) SetProgress(n int64) { w.withLock(func(s *state) { s.progress = clampCount(n) }) }
+
+// SetMessages sets how many messages have succeeded since the process began, and how many were given up. A retry counts
+// as neither. The service raises an alarm if most keep failing.
+func (w *Worker) SetMessages(succeeded, failed int64) {
+	w.withLock(func(s *state) {
+		s.messages = &rest.MessageCounts{Succeeded: clampCount(succeeded), Failed: clampCount(failed)}
+	})
+}
 
 // SetLoadFactor sets the worker's load, where 1 means fully loaded. A negative or non-finite value stops the load from
 // being reported.

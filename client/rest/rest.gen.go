@@ -1639,6 +1639,10 @@ type HeartbeatRequest struct {
 	// LoadFactor The worker's load, as a finite number where 1 is full. The service only shows it.
 	LoadFactor *float64 `json:"load_factor,omitempty"`
 
+	// Messages The messages that a watched worker has finished since its process began. A message counts once, when it succeeds
+	// or is given up, and a retry counts as neither. If more than half keep failing, the work is failing.
+	Messages *MessageCounts `json:"messages,omitempty"`
+
 	// NextRunWithinSeconds The same as in a shutdown notification. With an `incarnation`, it tells apart runs that overlap under one id.
 	NextRunWithinSeconds *float64 `json:"next_run_within_seconds,omitempty"`
 
@@ -1986,6 +1990,16 @@ type MemberList struct {
 type MemberRequest struct {
 	// Config As in a `Member`.
 	Config *json.RawMessage `json:"config,omitempty"`
+}
+
+// MessageCounts The messages that a watched worker has finished since its process began. A message counts once, when it succeeds
+// or is given up, and a retry counts as neither. If more than half keep failing, the work is failing.
+type MessageCounts struct {
+	// Failed How many were given up.
+	Failed *int64 `json:"failed,omitempty"`
+
+	// Succeeded How many have succeeded.
+	Succeeded *int64 `json:"succeeded,omitempty"`
 }
 
 // Move defines model for Move.
@@ -2367,7 +2381,7 @@ type Placement struct {
 
 	// Reason Why it is missing: `no_worker`, `no_room`, `gathering`, `starting`, `stopping`, `failed`, `failing`,
 	// `resting`, `awaiting_return` or `claimed`. A `failing` one has had two bad runs in a row, and stays missing
-	// until a run has lasted. More may be added.
+	// until a run has lasted. Work that has a worker can be `messages_fail` or `behind`. More may be added.
 	Reason *string `json:"reason"`
 
 	// RetryAt When a rest or a wait ends.
@@ -3483,6 +3497,9 @@ type Workload struct {
 	KeepRemovedSeconds *float64 `json:"keep_removed_seconds,omitempty"`
 	LogsURL            *string  `json:"logs_url,omitempty"`
 
+	// MaxBehindSeconds Absent if it is 0.
+	MaxBehindSeconds *float64 `json:"max_behind_seconds,omitempty"`
+
 	// MinWorkers Absent unless the workload sets it.
 	MinWorkers          *int     `json:"min_workers,omitempty"`
 	Place               bool     `json:"place"`
@@ -3583,6 +3600,9 @@ type WorkloadRequest struct {
 
 	// LogsURL A template for the link from each run to its logs. It may have `{group}`, `{subscription}`, `{instance_id}` and `{version}`. `{from}` and `{to}` are times in RFC 3339, and `{from_ms}` and `{to_ms}` Unix milliseconds.
 	LogsURL *string `json:"logs_url,omitempty"`
+
+	// MaxBehindSeconds A subscription whose `behind_seconds` has exceeded this for `alert_after` without shrinking raises `subscription.stalled`. The default is 0, which means no limit.
+	MaxBehindSeconds *float64 `json:"max_behind_seconds,omitempty"`
 
 	// MinWorkers With fewer healthy workers that have work, `subscription.understaffed` is raised after `alert_after`. Placed workers count even without work, and so do idle jobs. 0 says that the group scales to zero.
 	MinWorkers *int `json:"min_workers,omitempty"`
@@ -5809,7 +5829,8 @@ type ClientInterface interface {
 	// DismissOutageWithBody Dismiss a subscription's outage
 	//
 	// For a job, this accepts its trouble and starts its period again, so the job is still watched. For any other
-	// subscription, it dismisses all unresolved orphans. If nothing is wrong, the call changes nothing.
+	// subscription, it dismisses all unresolved orphans, and ends the alarm of work that is failing or too far behind.
+	// If nothing is wrong, the call changes nothing.
 	//
 	// Takes any type of body and a specified content type.
 	//
@@ -5819,7 +5840,8 @@ type ClientInterface interface {
 	// DismissOutage Dismiss a subscription's outage
 	//
 	// For a job, this accepts its trouble and starts its period again, so the job is still watched. For any other
-	// subscription, it dismisses all unresolved orphans. If nothing is wrong, the call changes nothing.
+	// subscription, it dismisses all unresolved orphans, and ends the alarm of work that is failing or too far behind.
+	// If nothing is wrong, the call changes nothing.
 	//
 	// Takes a body of the `application/json` content type.
 	//
@@ -8600,7 +8622,8 @@ func (c *Client) PutMember(ctx context.Context, group GroupPath, name Subscripti
 // DismissOutageWithBody Dismiss a subscription's outage
 //
 // For a job, this accepts its trouble and starts its period again, so the job is still watched. For any other
-// subscription, it dismisses all unresolved orphans. If nothing is wrong, the call changes nothing.
+// subscription, it dismisses all unresolved orphans, and ends the alarm of work that is failing or too far behind.
+// If nothing is wrong, the call changes nothing.
 //
 // Takes any type of body and a specified content type.
 //
@@ -8620,7 +8643,8 @@ func (c *Client) DismissOutageWithBody(ctx context.Context, group GroupPath, nam
 // DismissOutage Dismiss a subscription's outage
 //
 // For a job, this accepts its trouble and starts its period again, so the job is still watched. For any other
-// subscription, it dismisses all unresolved orphans. If nothing is wrong, the call changes nothing.
+// subscription, it dismisses all unresolved orphans, and ends the alarm of work that is failing or too far behind.
+// If nothing is wrong, the call changes nothing.
 //
 // Takes a body of the `application/json` content type.
 //
@@ -16159,7 +16183,8 @@ type ClientWithResponsesInterface interface {
 	// DismissOutageWithBodyWithResponse Dismiss a subscription's outage
 	//
 	// For a job, this accepts its trouble and starts its period again, so the job is still watched. For any other
-	// subscription, it dismisses all unresolved orphans. If nothing is wrong, the call changes nothing.
+	// subscription, it dismisses all unresolved orphans, and ends the alarm of work that is failing or too far behind.
+	// If nothing is wrong, the call changes nothing.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -16169,7 +16194,8 @@ type ClientWithResponsesInterface interface {
 	// DismissOutageWithResponse Dismiss a subscription's outage
 	//
 	// For a job, this accepts its trouble and starts its period again, so the job is still watched. For any other
-	// subscription, it dismisses all unresolved orphans. If nothing is wrong, the call changes nothing.
+	// subscription, it dismisses all unresolved orphans, and ends the alarm of work that is failing or too far behind.
+	// If nothing is wrong, the call changes nothing.
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -31021,7 +31047,8 @@ func (c *ClientWithResponses) PutMemberWithResponse(ctx context.Context, group G
 // DismissOutageWithBodyWithResponse Dismiss a subscription's outage
 //
 // For a job, this accepts its trouble and starts its period again, so the job is still watched. For any other
-// subscription, it dismisses all unresolved orphans. If nothing is wrong, the call changes nothing.
+// subscription, it dismisses all unresolved orphans, and ends the alarm of work that is failing or too far behind.
+// If nothing is wrong, the call changes nothing.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -31037,7 +31064,8 @@ func (c *ClientWithResponses) DismissOutageWithBodyWithResponse(ctx context.Cont
 // DismissOutageWithResponse Dismiss a subscription's outage
 //
 // For a job, this accepts its trouble and starts its period again, so the job is still watched. For any other
-// subscription, it dismisses all unresolved orphans. If nothing is wrong, the call changes nothing.
+// subscription, it dismisses all unresolved orphans, and ends the alarm of work that is failing or too far behind.
+// If nothing is wrong, the call changes nothing.
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //

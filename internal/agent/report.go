@@ -2,6 +2,7 @@ package agent
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -15,9 +16,10 @@ import (
 
 // report is the state that a child reports. An absent field keeps its value.
 type report struct {
-	Subscriptions *[]string `json:"subscriptions"`
-	InFlight      *int64    `json:"in_flight_count"`
-	Progress      *int64    `json:"progress"`
+	Subscriptions *[]string            `json:"subscriptions"`
+	InFlight      *int64               `json:"in_flight_count"`
+	Progress      *int64               `json:"progress"`
+	Messages      *model.MessageCounts `json:"messages"`
 }
 
 // apply copies the report's values to the worker.
@@ -30,6 +32,9 @@ func (s *report) apply(w *client.Worker) {
 	}
 	if s.Progress != nil {
 		w.SetProgress(*s.Progress)
+	}
+	if s.Messages != nil {
+		w.SetMessages(s.Messages.Succeeded, s.Messages.Failed)
 	}
 }
 
@@ -45,7 +50,8 @@ func readReport(text []byte) (*report, error) {
 			return nil, err
 		}
 	}
-	return s, checkCounts(s.InFlight, s.Progress)
+	messages := cmp.Or(s.Messages, &model.MessageCounts{})
+	return s, checkCounts(s.InFlight, s.Progress, &messages.Succeeded, &messages.Failed)
 }
 
 func checkCounts(counts ...*int64) error {

@@ -23,6 +23,7 @@ func EncodeHeartbeat(h model.Heartbeat) []byte {
 		Pending:       listIf(h.HasPending, h.Pending),
 		InFlightCount: valueIf(h.HasInFlight || h.InFlightCount != 0, h.InFlightCount),
 		Progress:      valueIf(h.HasProgress, h.Progress),
+		Messages:      h.Messages,
 		Transient:     h.Transient,
 		NextRunWithin: h.NextRunWithin.Seconds(),
 		Replacement:   h.Replacement,

@@ -35,8 +35,9 @@ func changedJobs(before, after *rest.Workload) (changed []changedSetting) {
 	return changed
 }
 
-// fetchJobsInTrouble searches the given groups, or else all that are not fine.
-func fetchJobsInTrouble(ctx context.Context, client *clientFlags, groups []string) (jobs []rest.Placement, _ error) {
+// fetchTroubledWork returns the jobs in trouble and the subscriptions that are failing or behind. It searches the given
+// groups, or else all that are not fine.
+func fetchTroubledWork(ctx context.Context, client *clientFlags, groups []string) (troubled []rest.Placement, _ error) {
 	if len(groups) == 0 {
 		all, err := getAll[rest.GroupSummary](ctx, client, "/v1/groups", url.Values{})
 		if err != nil {
@@ -54,12 +55,14 @@ func fetchJobsInTrouble(ctx context.Context, client *clientFlags, groups []strin
 			return nil, err
 		}
 		for i := range all {
-			if wire.Value(all[i].value.Job).Trouble != nil {
-				jobs = append(jobs, all[i].value)
+			p := &all[i].value
+			reason := wire.Value(p.Reason)
+			if wire.Value(p.Job).Trouble != nil || reason == health.MessagesFail || reason == health.TooFarBehind {
+				troubled = append(troubled, *p)
 			}
 		}
 	}
-	return jobs, nil
+	return troubled, nil
 }
 
 func jobRunTable(newestFirst []rest.JobRun) table {

@@ -93,8 +93,8 @@ func printFormerOwners(ctx context.Context, client *clientFlags, group, name str
 	return printOrphans(client, all)
 }
 
-// dismissal is one call that dismisses something. job is the name of the job that it is for, or "".
-type dismissal struct{ group, path, job string }
+// dismissal is one call that dismisses something. done is what to print afterwards, or "" for orphans.
+type dismissal struct{ group, path, done string }
 
 // send returns the dismissed orphans.
 func (d dismissal) send(ctx context.Context, client *clientFlags, reason string) ([]orphan, error) {
@@ -124,8 +124,8 @@ func dismissAll(ctx context.Context, client *clientFlags, groups, typed []string
 			return fmt.Errorf("%d of %d are dismissed: %w", i, len(chosen), err)
 		}
 		dismissed = append(dismissed, got...)
-		if d.job != "" {
-			client.printf("the trouble of the job %s in %s is dismissed, and its period starts again\n", d.job, d.group)
+		if d.done != "" {
+			client.printf("%s\n", d.done)
 		}
 	}
 	if len(dismissed) == 0 {
@@ -141,9 +141,9 @@ func fetchDismissals(ctx context.Context, client *clientFlags, groups []string) 
 		return nil, err
 	}
 	possible := map[string][]dismissal{}
-	byName := func(group, name, job string) {
-		d := dismissal{group, workloadPath(group) + "/subscriptions/" + url.PathEscape(name), job}
-		if !slices.Contains(possible[name], d) {
+	byName := func(group, name, done string) {
+		d := dismissal{group, workloadPath(group) + "/subscriptions/" + url.PathEscape(name), done}
+		if !slices.ContainsFunc(possible[name], func(other dismissal) bool { return other.path == d.path }) {
 			possible[name] = append(possible[name], d)
 		}
 	}
@@ -152,9 +152,15 @@ func fetchDismissals(ctx context.Context, client *clientFlags, groups []string) 
 		possible[o.ID] = []dismissal{{group: o.Group, path: itemPath(orphansPath, o.ID)}}
 		byName(o.Group, o.Subscription, "")
 	}
-	jobs, err := fetchJobsInTrouble(ctx, client, groups)
-	for i := range jobs {
-		byName(jobs[i].Group, jobs[i].Subscription, jobs[i].Subscription)
+	troubled, err := fetchTroubledWork(ctx, client, groups)
+	for i := range troubled {
+		p := &troubled[i]
+		done := fmt.Sprintf("the alarm of %s in %s is dismissed, and returns if its cause goes on", p.Subscription, p.Group)
+		if p.Job != nil {
+			done = fmt.Sprintf("the trouble of the job %s in %s is dismissed, and its period starts again",
+				p.Subscription, p.Group)
+		}
+		byName(p.Group, p.Subscription, done)
 	}
 	return possible, err
 }

@@ -89,7 +89,7 @@ func TestWorkloadFile_IsReadBackAsItWas(t *testing.T) {
 		StartWithinSeconds: 86400, ReturnWithinSeconds: 90, ReportWithinSeconds: new(0.0), WhenCutOff: rest.CutOffStop,
 		LogsURL:            new(`https://logs.example/?q={pod="{instance_id}"}#x`),
 		KeepRemovedSeconds: new(60.0), DismissAfterSeconds: new(0.0), SharedSubscriptions: new(true),
-		StableForSeconds: new(5.0), Jobs: &map[string]float64{"007": 90000, "a: b": 1.5},
+		MaxBehindSeconds: new(300.0), StableForSeconds: new(5.0), Jobs: &map[string]float64{"007": 90000, "a: b": 1.5},
 	}
 	asYAML, err := workloadFile(&w)
 	require.NoError(t, err)
@@ -103,7 +103,7 @@ func TestWorkloadFile_IsReadBackAsItWas(t *testing.T) {
 			Subscriptions: w.Subscriptions, AlertAfterSeconds: new(1.5), StartWithinSeconds: new(86400.0),
 			ReturnWithinSeconds: new(90.0), ReportWithinSeconds: new(0.0), Place: new(false), WhenCutOff: &w.WhenCutOff,
 			KeepRemovedSeconds: new(60.0), DismissAfterSeconds: new(0.0), SharedSubscriptions: new(true),
-			StableForSeconds: new(5.0),
+			StableForSeconds: new(5.0), MaxBehindSeconds: new(300.0),
 		}}}, got, text)
 	}
 }

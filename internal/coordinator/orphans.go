@@ -35,8 +35,8 @@ func (c *Coordinator) DismissOrphan(ctx context.Context, id, reason string) (que
 	})
 }
 
-// DismissOutage ends a job's trouble, or else dismisses all orphans of a subscription, which it returns. Repeating the
-// call changes nothing.
+// DismissOutage ends a job's trouble, or else dismisses all orphans of a subscription, which it returns. It also ends
+// the alarm of work that is failing or behind. Repeating the call changes nothing.
 func (c *Coordinator) DismissOutage(
 	ctx context.Context, k model.SubscriptionKey, reason string,
 ) ([]query.Orphan, error) {
@@ -47,6 +47,9 @@ func (c *Coordinator) DismissOutage(
 		if job := d.Jobs.Of(k.Group, k.Subscription); job != nil {
 			peers.DismissJob(d, job, reason)
 			return nil, nil
+		}
+		if stall := d.Stalls.OfWork(k.Group, k.Subscription); stall != nil {
+			peers.EndStall(d, stall)
 		}
 		if d.Row(k.Group, k.Subscription) == state.NoRow && d.Peers.OrphanOwner(k.Group, k.Subscription) == nil {
 			return nil, model.NotFound("subscription", k.Group+"/"+k.Subscription)

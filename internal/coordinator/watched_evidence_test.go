@@ -11,7 +11,6 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/query"
-	"github.com/coordsvc/coordsvc/internal/rules/health"
 )
 
 // judged returns the verdicts of the events rollout.judged, the oldest first.
@@ -137,9 +136,8 @@ func TestJudgeRollout_AVerdictChangesOnlyOnEvidence(t *testing.T) {
 			delete(c.running, "last")
 			c.announce("last", model.IntentHealthFailure, 0)
 			c.live(2)
-			for _, problem := range health.OfGroup(c.View(), time.Now(), "g").Problems {
-				assert.Empty(c.t, problem.Advice)
-			}
+			assert.Contains(c.t, c.verdict(), "either rolled back or is waiting for a restart")
+			c.live(65)
 		}, "^failing: .*" + rolledBack, []string{failing}, 1},
 		"the same tag again": {func(c *choosers) {
 			c.failsAndIsRolledBack()
@@ -152,7 +150,7 @@ func TestJudgeRollout_AVerdictChangesOnlyOnEvidence(t *testing.T) {
 			c.finish("again")
 			c.crashes(3)
 			c.live(1)
-		}, "^failing: the rollout of v2 is failing", []string{failing, failing}, 1},
+		}, "^progressing: the rollout of v2 is not stable yet", []string{failing}, 2},
 		"its pod is replaced in the first minute": {func(c *choosers) {
 			c.finish("old")
 			c.start("first", "v2", "a", "b")

@@ -146,13 +146,16 @@ func TestJudgeRollout_ACrashLoopWithDoublingDelaysPagesOnce(t *testing.T) {
 			assert.Equal(c.t, []model.EventType{raised}, c.alarms(), name)
 			c.live(10)
 			assert.Equal(c.t, []model.EventType{raised, ended}, c.alarms(), name)
-			assert.Equal(c.t, "failing: the rollout of v2 failed: "+rolledBack, c.verdict(), name)
+			assert.Contains(c.t, c.verdict(), "either rolled back or is waiting for a restart", name)
+			c.live(5 * 60)
+			assert.Equal(c.t, "failing: the rollout of v2 failed, and was rolled back: "+rolledBack, c.verdict(), name)
 
-			c.live(14 * 60)
+			c.live(9 * 60)
 			crash(c, 7)
 			c.live(15)
-			assert.Equal(c.t, []model.EventType{raised, ended, raised}, c.alarms(), name)
-			assert.Equal(c.t, []string{"[v1] to v2: failing ()"}, c.rollouts(), name)
+			assert.Equal(c.t, []model.EventType{raised, ended}, c.alarms(), name)
+			assert.Equal(c.t, []string{"[v1] to v2: progressing ()", "[v1] to v2: failing (" + rolledBack + ")"},
+				c.rollouts(), name)
 		})
 	}
 }
@@ -169,7 +172,7 @@ func TestUpdateCrashes_AnAutoscalerMayKillWorkersOfAVersionThatHasLasted(t *test
 	})
 }
 
-func TestJudgeRollout_ARollbackIsNotCalledFailing(t *testing.T) {
+func TestJudgeRollout_ARollbackIsCertainAfterAMinute(t *testing.T) {
 	withChoosers(t, func(c *choosers) {
 		c.finish("old")
 		for range 4 {
@@ -180,7 +183,7 @@ func TestJudgeRollout_ARollbackIsNotCalledFailing(t *testing.T) {
 		assert.Equal(c.t, "new 1:39 1:42 crashed", c.runs("a")[0])
 		c.start("again", "v1", "a", "b")
 		c.live(2)
-		assert.Equal(c.t, "failing: the rollout of v2 failed: "+rolledBack, c.verdict())
+		assert.Contains(c.t, c.verdict(), "either rolled back or is waiting for a restart")
 		status := health.Of(c.View(), time.Now(), model.SubscriptionKey{Group: "g", Subscription: "a"})
 		assert.Equal(c.t, health.Served, status.State)
 		c.live(65)
@@ -277,6 +280,10 @@ func TestFollowRollouts_ACanaryGoesOnAfterASecondOneIsUndone(t *testing.T) {
 func TestJudgeRollout_AJobsSecondRunCompletesIt(t *testing.T) {
 	for _, period := range []int{60, 3600} {
 		withChoosers(t, func(c *choosers) {
+			w := model.DefaultWorkload("g")
+			w.AlertAfter = 2 * time.Duration(period) * time.Second
+			_, err := c.Declare(c.t.Context(), w, DeclareOptions{})
+			require.NoError(c.t, err)
 			c.finish("old")
 			for n := range 2 {
 				c.live(period)

@@ -51,8 +51,9 @@ func subscriptionEvents() []EventSpec {
 			Type: EventSubscriptionStalled, Tone: ToneAttention, Sentence: "{work} stalled on {worker}.",
 			Meaning: "A subscription has an owner but makes no progress. `reason` is `not_moving` if it has " +
 				"been behind without advancing for `stuck_after`, `not_reporting` if its handler or step " +
-				"has been silent for too long, and `retry_postponed` if a failed step's retry is more " +
-				"than an hour away.",
+				"has been silent for too long, `retry_postponed` if a failed step's retry is more " +
+				"than an hour away, `failing` if most of its messages keep failing, and `behind` if its lag " +
+				"stays above `max_behind`. The last two name one of its workers, and outlast that worker.",
 			Action: "Look for a failing message or a blocked handler.",
 			Keys:   "group epoch instance_id subscription position progress_at behind_seconds (reason) (incident)",
 			Alarm: &AlarmSpec{
@@ -65,8 +66,8 @@ func subscriptionEvents() []EventSpec {
 		{
 			Type: EventSubscriptionStallEnded, Tone: ToneGood, Sentence: "The stall of {work} ended.",
 			Meaning: "The subscription is making progress again. The alarm also ends if the subscription is " +
-				"paused, removed or unserved. If it moves and stalls again, this alarm ends, and a new " +
-				"alarm names the new worker.",
+				"paused or removed. Unless it is failing or behind, the alarm also ends if it is unserved, or " +
+				"moves and stalls again, and a new alarm then names the new worker.",
 			Keys: "group epoch instance_id subscription (incident)",
 		},
 		{

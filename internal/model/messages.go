@@ -75,6 +75,8 @@ type Heartbeat struct {
 	// Progress is a counter of completed work. HasProgress distinguishes a counter of 0 from an absent one.
 	Progress    int64
 	HasProgress bool
+	// Messages has the totals since the process began, or is nil.
+	Messages *MessageCounts
 	// Incarnation is new for every process start; "" when the worker sends none.
 	Incarnation string
 	Labels      map[string]string

@@ -46,8 +46,8 @@ type Judgement struct {
 	Subject, Phrase, Detail string
 	// Active is true while the rollout makes its group's health "changing".
 	Active bool
-	// Dormant is true if the version is still failing, although its crash loop and that alarm have ended.
-	Dormant bool
+	// CountsCrashes is true if Detail has a count of crashes, so that a page should show no other.
+	CountsCrashes bool
 	// Untested is true if the version has not run, and nothing else does because the group is at rest.
 	Untested bool
 	// Parked is true once the rollout has been on hold for so long that the dashboard stops featuring it.

@@ -42,6 +42,10 @@ func groupSettings() []GroupSetting {
 			Field: func(w *Workload) any { return &w.DismissAfter }, Range: Range{Most: 30 * day, CanBeOff: true},
 		},
 		{
+			Key: "max_behind", Help: "how far a subscription may lag without catching up; 0s: no limit",
+			Field: func(w *Workload) any { return &w.MaxBehind }, Range: Range{Most: 30 * day, CanBeOff: true},
+		},
+		{
 			Key: "stable_for", Help: "how long a version must last for its rollout to be complete",
 			Field: func(w *Workload) any { return &w.StableFor }, Range: Range{Least: time.Second, Most: time.Hour},
 		},

@@ -72,6 +72,9 @@ func (l Limits) CheckHeartbeat(h *Heartbeat) error {
 	if h.Progress < 0 || h.Progress > maxProgress {
 		wrong.Add("/progress", fmt.Sprintf("is %d; it must be from 0 to %d", h.Progress, int64(maxProgress)))
 	}
+	if c := h.Messages; c != nil && (min(c.Succeeded, c.Failed) < 0 || max(c.Succeeded, c.Failed) > maxProgress) {
+		wrong.Add("/messages", fmt.Sprintf("must have counts from 0 to %d", int64(maxProgress)))
+	}
 	l.checkIncarnation(&wrong, h.Incarnation)
 	l.checkLabels(&wrong, h.Labels)
 	if h.CanServe != nil {

@@ -31,6 +31,8 @@ type Workload struct {
 	ReturnWithin time.Duration `json:"return_within_ns,omitempty"`
 	// ReportWithin is how long a handler may go without a report before it is stalled. 0 turns the check off.
 	ReportWithin time.Duration `json:"report_within_ns,omitempty"`
+	// MaxBehind is the largest lag that a subscription may keep. 0 means that there is no limit.
+	MaxBehind time.Duration `json:"max_behind_ns,omitempty"`
 	// KeepRemoved is how long a removed member's checkpoint and pause are kept, in case the member is added again.
 	KeepRemoved time.Duration `json:"keep_removed_ns,omitempty"`
 	// DismissAfter is how long an undeclared orphan may go without a worker before it is dismissed automatically. 0

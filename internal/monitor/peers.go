@@ -30,6 +30,7 @@ func (m *Monitor) Record(v *state.State, now time.Time, name string, hb *model.H
 	if a.Newest {
 		m.updateProgressTimer(name, hb, settings.StuckAfter, a.Progressed)
 		m.recordWork(v, now, hb)
+		m.recordMessages(v, now, hb)
 		if len(hb.Loads) > 0 {
 			m.scales.record(v, now, hb)
 		}

@@ -62,6 +62,7 @@ func (m *Monitor) Reconcile(d *state.Draft) {
 	m.expireDisconnected(d)
 	m.expirePeers(d)
 	m.reconcileStalls(d)
+	m.reviewWork(d)
 	for name := range m.Progress.PopExpired() {
 		beat := m.Presence.Newest(name)
 		peers.MarkStuck(d, name, beat.Progress, beat.InFlightCount, beat.ProgressAt)

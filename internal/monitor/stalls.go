@@ -31,7 +31,7 @@ func (m *Monitor) queueEndedStalls(
 	v *state.State, now time.Time, peer model.PeerKey, running []string, work map[string]model.Work,
 ) {
 	for name, s := range v.Stalls.All(peer.Group, peer.InstanceID) {
-		runs := !s.RunEnded && slices.Contains(running, s.Subscription)
+		runs := !s.RunEnded && s.Reason == "" && slices.Contains(running, s.Subscription)
 		if runs && !peers.StallLasts(s, work[s.Subscription]) {
 			m.endedStalls.add(name)
 		}

@@ -107,6 +107,10 @@ func judgePlaced(v *state.State, r *state.Rollout, log *state.RolloutLog, now ti
 		return is(model.VerdictProgressing, model.OutlookErring, "has failed runs, which will be tried again")
 	case notify.HasAlarm(v, r.Group):
 		return is(model.VerdictProgressing, model.OutlookTroubled, "goes on, but the group needs attention")
+	case v.Tally(r.Group).Working() == 0 && v.Tally(r.Group).Missing() > 0:
+		return is(model.VerdictProgressing, model.OutlookTroubled, "goes on, but no work is running")
+	case deploys.DescribeShortage(v, r.Group) != "":
+		return is(model.VerdictProgressing, model.OutlookWell, "goes on, but "+deploys.DescribeShortage(v, r.Group))
 	case timeLeft != "":
 		lasting := is(model.VerdictProgressing, model.OutlookWell, "is going well")
 		lasting.Detail = "waiting for " + timeLeft
@@ -119,8 +123,6 @@ func judgePlaced(v *state.State, r *state.Rollout, log *state.RolloutLog, now ti
 			onHold.Detail = "waiting for the workers of other versions to leave"
 		}
 		return onHold
-	case v.Tally(r.Group).Working() == 0 && v.Tally(r.Group).Missing() > 0:
-		return is(model.VerdictProgressing, model.OutlookTroubled, "goes on, but no work is running")
 	}
 	return is(model.VerdictProgressing, model.OutlookWell, "is going well")
 }

@@ -60,6 +60,38 @@ func TestSetCheckpoint_EndsTheWaitAfterFailures(t *testing.T) {
 	assert.Equal(t, []string{"s"}, c.list("a"))
 }
 
+func TestSetCheckpoint_EndsNoAlarm(t *testing.T) {
+	t.Parallel()
+	c := newCrew(t)
+	c.join("a", "s")
+	c.wait(gatherFor)
+	for !c.record("s").IsUnserved() {
+		c.obey("a")
+		if len(c.list("a")) > 0 {
+			c.fail("a", "s")
+		}
+		c.wait(time.Second)
+	}
+	c.setCheckpoint("5")
+	c.obey("a")
+	require.Equal(t, []string{"s"}, c.list("a"))
+	assert.True(t, c.record("s").IsUnserved())
+}
+
+func TestSetCheckpoint_RefusesAProjectionOfEventsource(t *testing.T) {
+	t.Parallel()
+	c := newCrew(t)
+	c.join("a", "s")
+	c.send("a", func(hb *model.Heartbeat) { hb.Labels = map[string]string{"checkpoints": "eventsource"} })
+	for sub, isRefused := range map[string]bool{"s": true, "other": false} {
+		err := c.entry(func(d *state.Draft) error {
+			key := model.SubscriptionKey{Group: model.DefaultGroup, Subscription: sub}
+			return c.rules.Placement().SetCheckpoint(d, key, "5")
+		})
+		assert.Equal(t, isRefused, err != nil, sub)
+	}
+}
+
 func TestCheckpoint_OutlastsAllButItsMember(t *testing.T) {
 	t.Parallel()
 	c := newCrew(t)

@@ -14,6 +14,8 @@ func (s *State) registerFeatures() {
 		"It doesn't know a workload's jobs, and takes their periods from their runs. Delete those that have never run "+
 			"from the workload first.",
 		func(w *Workload) bool { return len(w.Jobs) > 0 })
+	addWarning(&s.Workloads.Table, "max-behind", "It doesn't know max_behind, so a growing lag raises no alarm.",
+		func(w *Workload) bool { return w.MaxBehind > 0 })
 	addWarning(&s.Webhooks.Table, "webhook-group-patterns",
 		"It sends a team's webhook only the events of the groups that the webhook names. Let the team add its "+
 			"groups by name, beside the pattern.",

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"time"
 
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/state/table"
 )
 
@@ -25,7 +26,20 @@ type Stall struct {
 	// Postponed is true if the stall is a failed step whose next attempt is far in the future. The next owner inherits
 	// that schedule, so such a stall always has RunEnded.
 	Postponed bool `json:"postponed,omitempty"`
+	// Reason is set if the stall belongs to the subscription, and not to the peer, which is then only an example.
+	// Messages has the counts that made it StallFailing.
+	Reason   StallReason         `json:"reason,omitempty"`
+	Messages model.MessageCounts `json:"messages,omitzero"`
 }
+
+// StallReason says why a subscription's work is not getting done, although it has workers.
+type StallReason string
+
+// The reasons.
+const (
+	StallFailing StallReason = "failing"
+	StallBehind  StallReason = "behind"
+)
 
 // Name returns the key of the record in its table.
 func (s *Stall) Name() string { return Name(s.Group, s.InstanceID, s.Subscription) }
@@ -34,8 +48,8 @@ func (s *Stall) Name() string { return Name(s.Group, s.InstanceID, s.Subscriptio
 type Stalls struct {
 	Table[*Stall]
 
-	counts    table.Tally
-	lingering table.Index
+	counts            table.Tally
+	lingering, ofWork table.Index
 }
 
 func newStalls() Stalls {
@@ -51,7 +65,26 @@ func newStalls() Stalls {
 			keys.Add(s.Group, s.Subscription, "")
 		}
 	})
+	t.ofWork = addIndex(&t.Table, func(s *Stall, keys *table.Keys) {
+		if s.Reason != "" {
+			keys.Add(s.Group, s.Subscription, "")
+		}
+	})
 	return t
+}
+
+// OfWork returns a subscription's stall that has a Reason, or nil.
+func (t *Stalls) OfWork(group, sub string) *Stall { return firstRecord(&t.Table, t.ofWork, group, sub) }
+
+// OfWorkIn returns the stalls with a Reason in a group, or in all groups for "".
+func (t *Stalls) OfWorkIn(group string) (all []*Stall) {
+	if t.Len() == 0 {
+		return nil
+	}
+	for key := range t.Span(t.ofWork).InGroup(group).From("") {
+		all = append(all, t.OfWork(GroupOf(key), Parts(key)[1]))
+	}
+	return all
 }
 
 // FromEndedRun returns a subscription's stall whose run has ended, or nil.
@@ -59,12 +92,13 @@ func (t *Stalls) FromEndedRun(group, sub string) *Stall {
 	return firstRecord(&t.Table, t.lingering, group, sub)
 }
 
-// OnPeer returns the stall of a subscription that a peer runs, or nil. It may be from an earlier run.
+// OnPeer returns the stall of a subscription that a peer runs, or nil. It may be from an earlier run, or belong
+// to the subscription.
 func (t *Stalls) OnPeer(group, id, sub string) *Stall {
 	if t.Len() == 0 {
 		return nil
 	}
-	return cmp.Or(t.Get(Name(group, id, sub)), t.FromEndedRun(group, sub))
+	return cmp.Or(t.Get(Name(group, id, sub)), t.FromEndedRun(group, sub), t.OfWork(group, sub))
 }
 
 // Any reports whether a subscription is stalled on any peer.

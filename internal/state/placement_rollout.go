@@ -62,11 +62,30 @@ type Rollout struct {
 	Left string `json:"left,omitempty"`
 	// RolledBack is true if it has ended because other versions took its work.
 	RolledBack bool `json:"rolled_back,omitempty"`
-	// ReturnedAt is when its version last came back after that, and crashed again.
-	ReturnedAt time.Time `json:"returned_at,omitzero"`
+	// Fault says why it is failing, or is "" for a crash loop. RetriedAt is when workers of its version came back after
+	// such a fault, or zero.
+	Fault     Fault     `json:"fault,omitempty"`
+	RetriedAt time.Time `json:"retried_at,omitzero"`
+	// OldMessages and NewMessages are the last shares of failures that the versions have reported. HasSucceeded is true
+	// once most messages have succeeded on the new one.
+	OldMessages  model.MessageCounts `json:"old_messages,omitzero"`
+	NewMessages  model.MessageCounts `json:"new_messages,omitzero"`
+	HasSucceeded bool                `json:"has_succeeded,omitempty"`
 	// ReplacedBy is the version whose watched rollout has ended this one, or "".
 	ReplacedBy string `json:"replaced_by,omitempty"`
 }
+
+// Fault is a way in which a version fails without a crash.
+type Fault string
+
+// The faults.
+const (
+	FaultMessages Fault = "messages"
+	FaultNoWork   Fault = "no_work"
+)
+
+// AttemptBegan returns since when the messages of the new version count.
+func (r *Rollout) AttemptBegan() time.Time { return cmp.Or(r.RetriedAt, r.BeganAt) }
 
 // These limits apply to rollouts of both placed and watched workers.
 const (

@@ -3,6 +3,7 @@ package state
 import (
 	"iter"
 	"reflect"
+	"slices"
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
@@ -21,7 +22,11 @@ type Workload struct {
 }
 
 // Workloads is the table of declared workloads, keyed by group.
-type Workloads struct{ namesTable[Workload] }
+type Workloads struct {
+	namesTable[Workload]
+
+	withMaxBehind table.Index
+}
 
 // namesTable is a table whose records list subscriptions, possibly as ranges such as "shard-{0..7}".
 type namesTable[R any] struct {
@@ -43,11 +48,19 @@ func newNamesTable[R any](family string, of func(*R) (group string, patterns []s
 
 func newWorkloads() Workloads {
 	declared := func(w *Workload) (string, []string) { return w.Group, w.Subscriptions }
-	t := Workloads{newNamesTable("workload", declared)}
+	t := Workloads{namesTable: newNamesTable("workload", declared)}
+	t.withMaxBehind = addIndex(&t.Table, func(w *Workload, keys *table.Keys) {
+		if w.MaxBehind > 0 {
+			keys.Add()
+		}
+	})
 	// A record is decoded over the defaults, because it lacks the settings that are newer than it is.
 	t.newRecord = func() any { return &Workload{Workload: model.DefaultWorkload("")} }
 	return t
 }
+
+// WithMaxBehind returns the groups whose workloads limit the lag.
+func (t *Workloads) WithMaxBehind() []string { return slices.Collect(t.KeysUnder(t.withMaxBehind)) }
 
 // Of returns a group's declared workload, or the default settings if it has none.
 func (t *Workloads) Of(group string) model.Workload {

@@ -19,7 +19,7 @@ func RetiredFields(family string) []string {
 	case extensionPrefix + "peer-alarm":
 		return []string{"restarts"}
 	case extensionPrefix + "rollout", extensionPrefix + "watched-rollout":
-		return []string{"due"}
+		return []string{"due", "returned_at"}
 	case extensionPrefix + "credential":
 		return []string{"rights_add_up"}
 	}

@@ -220,12 +220,12 @@ func TestGroupPage_FollowsABadVersionUntilItIsRolledBack(t *testing.T) {
 		}
 		f.start("default", "bad", "2", "a-1", "a-2")
 		f.live(time.Second)
-		assert.Regexp(t, "Needs attention .* 2 subscriptions In a crash loop .* 1 → 2 is failing .* 4 crashes details "+
+		assert.Regexp(t, "Needs attention .* 2 subscriptions In a crash loop .* 1 → 2 is failing 2 has crashed 4 times [^·]*· started [^·]*· no gap details "+
 			"0 on 2 2 stalled or in a crash loop 0 without a worker 0 handing over 6 on 1", f.reads(page))
 		f.leave("bad", 0)
 		f.start("default", "a", "1", "a-1", "a-2")
 		f.live(20 * time.Second)
-		f.shows(page, "1 → 2 failed 2 no longer runs, and 1 has its work")
+		f.shows(page, "either rolled back or is waiting for a restart")
 		f.live(2 * time.Minute)
 		f.shows(page, "default Fine")
 		f.shows(f.link(page, "Rollouts"), "1 → 2 2 no longer runs, and 1 has its work Rolled back")

@@ -88,7 +88,8 @@ func (p *screen) incidentTimeline(r *query.Incident) node {
 	moments := slices.Concat(p.deployMoments(r), findingMoments(r), changes, endMoments(r), p.messageMoments(r))
 	slices.SortStableFunc(moments, func(a, b moment) int { return a.at.Compare(b.at) })
 	layout := []views.Column{
-		{Name: "What happened", Width: views.WidthFate}, {Name: "Time", Width: views.WidthWhen},
+		{Name: "What happened", Width: views.WidthFate},
+		{Name: "Time", Width: views.WidthWhen},
 		{Name: "Details", Wide: true},
 	}
 	n := 0

@@ -5,6 +5,7 @@ import (
 	"math"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
@@ -87,19 +88,31 @@ func (p *screen) rolloutSentence(r *query.RolloutRecord, now *query.Progress) no
 	overdue := plural(g.Overdue, "1 worker is past its deadline", "{} workers are past their deadline")
 	times := textf("started {}", p.ago(r.Start()))
 	if r.End != "" {
-		times = textf("ended {}, after {}", p.ago(r.EndedAt), rolloutDuration(r, r.EndedAt.Sub(r.Start())))
+		// A rollout is complete only when its last change has lasted, but it is dated to that change.
+		times = textf(pick(r.End == state.RolloutComplete, "last change {}, after {}", "ended {}, after {}"),
+			p.ago(r.EndedAt), rolloutDuration(r, r.EndedAt.Sub(r.Start())))
 	}
 	verdict := coloured(rolloutBadge(r).Key, sentence(r.Phrase))
 	return all(span("big", rolloutName(r), verdict), span("sub", join(" · ", nodes(
-		sentence(r.Detail), times, remainingTime(now.Remaining),
+		sentence(r.Detail), times, when(!strings.Contains(r.Detail, "waiting for"), remainingTime(now.Remaining)),
+		failedShares(r),
 		when(r.Outlook == model.OutlookOnHold, textf("last change {}", p.ago(now.MovedAt))),
 		pick(r.LongestGap > 0, textf("longest gap {}", rolloutDuration(r, r.LongestGap)), when(!r.Uncertain, "no gap")),
 		when(r.LongestOverlap > 0, textf("longest overlap {}", rolloutDuration(r, r.LongestOverlap))),
 		when(r.Uncertain, "times are uncertain, because coordsvc, its store or the bus was down"),
-		when(r.Log.CrashCount+r.Log.Failures > 0 || !r.Outlook.HasBadRuns(),
+		when(!r.CountsCrashes && (r.Log.CrashCount+r.Log.Failures > 0 || !r.Outlook.HasBadRuns()),
 			crashesOf(r, pick(r.End == "", "no new worker has crashed", "no crash during the rollout"))),
 		when(r.End == "", span("late", overdue)),
 	))))
+}
+
+// failedShares renders each version's share of failed messages, as far as its workers have reported that.
+func failedShares(r *query.RolloutRecord) node {
+	share := func(c model.MessageCounts, version string) node {
+		return when(c.Total() > 0, textf("{}% on {}", int(math.Round(100*c.FailedShare())), version))
+	}
+	return textf("failed messages: {}",
+		join(", ", nodes(share(r.NewMessages, r.Version), share(r.OldMessages, cmp.Or(strings.Join(r.From, ", "), "the old version")))))
 }
 
 // rolloutDuration formats one of a rollout's durations, with a question mark if its figures are uncertain.

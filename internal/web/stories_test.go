@@ -97,7 +97,7 @@ var stories = []story{
 	{"group-recreate", "/groups/orders", stoppedFirst, "90 subscriptions are without a worker"},
 	{"overview-blind", "/", blindService, "Alarms reach nobody"},
 	{"rollout-page", "/rollouts/2?group=orders", midRollout, "Longest gaps"},
-	{"rollout-ended", "/rollouts/1?group=orders", midRollout, "2.14.2 → 2.14.3 is complete ended 25 h ago"},
+	{"rollout-ended", "/rollouts/1?group=orders", midRollout, "2.14.2 → 2.14.3 is complete last change 25 h ago"},
 	{"rollout-unlogged", "/rollouts/1?group=orders", failingCanary, "so it has no chart"},
 	{"rollout-hostile", "/rollouts/2?group=orders", hostileGroup, `"><img src=x onerror=alert(2)>`},
 	{"rollout-missing", "/rollouts/7?group=orders", midRollout, "No such rollout"},

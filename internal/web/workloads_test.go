@@ -136,7 +136,7 @@ func TestWorkloads_PagesShowWhatIsDeclaredMissingAndBehind(t *testing.T) {
 		f.shows("/subscriptions#verdict", "p2 Without a worker for under a minute no healthy worker offers this work")
 		f.shows("/subscriptions#subscriptions", "Subscriptions 3", "p1 Running a p2 Without a worker")
 		f.shows("/groups/default#behind", "at most 1 min 30 s behind", "p1 1 min 30 s a p0 3")
-		f.shows("/groups/default", "Settings subscriptions p{0..2} alert_after 30 s dismiss_after off stable_for 1 min heartbeat_timeout")
+		f.shows("/groups/default", "Settings subscriptions p{0..2} alert_after 30 s dismiss_after off max_behind off stable_for 1 min heartbeat_timeout")
 		assert.Regexp(t, "Furthest behind .* p1 1 min 30 s a p0 3", f.reads("/subscriptions"))
 	})
 }

@@ -149,3 +149,51 @@ func TestGunicornAnswersASlowRequestAcrossAReloadUnderTheAgent(t *testing.T) {
 		want: outcome{[]string{"begun", "finished"}, 0},
 	}.compare(t, watching)
 }
+
+func TestTheGateBlamesACeleryVersionOnlyIfItsTasksAloneRaise(t *testing.T) {
+	t.Parallel()
+	const app = `import os, threading, time
+from celery import signals
+from celery_tasks import app
+
+@app.task(name="charge")
+def charge():
+    if os.environ["VERSION"] == "bad" or os.path.exists("database-is-down"):
+        raise RuntimeError("cannot charge")
+
+def produce():
+    while True:
+        charge.apply_async(queue="charges")
+        time.sleep(0.1)
+
+signals.worker_ready.connect(lambda **_: threading.Thread(target=produce, daemon=True).start(), weak=False)
+`
+	python, dir := program.Built(t, "celery/bin/python"), t.TempDir()
+	require.NoError(t, os.WriteFile(filepath.Join(dir, "shop.py"), []byte(app), 0o600))
+	s, broker := serve(t, t.TempDir()), rabbitMQOf(t).URL(1)
+	s.prints("workload", "set", "default", "shared_subscriptions=true", "alert_after=15s", "stable_for=1s")
+	deploy := func(version string) {
+		script := fmt.Sprintf(`cd %q && PYTHONPATH=%q BROKER_URL=%q VERSION=%s `+
+			"exec %q -B -m celery -q -A shop worker -c 1 -Q charges -n %s 2>/dev/null",
+			dir, program.Path(t, "deploy/examples/python"), broker, version, python, version)
+		wrap(t, s.url, version, script, "--label", "version="+version)
+	}
+	wait := func(version, limit string) operated {
+		return operate(t, s.url, "workload", "wait", "default", "--version", version, "--wait-timeout", limit)
+	}
+	deploy("old")
+	require.Zero(t, wait("old", "1m").code)
+
+	outage := filepath.Join(dir, "database-is-down")
+	require.NoError(t, os.WriteFile(outage, nil, 0o600))
+	deploy("good")
+	eventually(t, "the subscription is failing", func() bool { return len(s.events("subscription.stalled")) > 0 })
+	good := wait("good", "10s")
+	assert.Equal(t, 5, good.code, good.err)
+
+	require.NoError(t, os.Remove(outage))
+	deploy("bad")
+	bad := wait("bad", "2m")
+	assert.Equal(t, 6, bad.code, bad.err)
+	assert.Contains(t, bad.err, "messages have failed on bad")
+}

@@ -9,6 +9,7 @@ export interface WorkerOptions extends MemberOptions {
 
 export class Reporting extends Member {
   serves: string[];
+  readonly messages = { succeeded: 0, failed: 0 };
   #finished = false;
   readonly draining = new AbortController();
   #lost = new Set<string>();
@@ -31,7 +32,8 @@ export class Reporting extends Member {
   }
 
   protected describe() {
-    return { subscriptions: this.serves, pending: this.draining.signal.aborted ? this.serves : [] };
+    const counted = this.messages.succeeded + this.messages.failed > 0 ? { messages: { ...this.messages } } : {};
+    return { subscriptions: this.serves, pending: this.draining.signal.aborted ? this.serves : [], ...counted };
   }
 
   protected apply({ lost = [] }: Reply): void {
@@ -78,6 +80,11 @@ export class Worker {
   /** Aborted after `drain`, or when an operator asks for one. Finish the work and call `close` then. */
   get draining(): AbortSignal {
     return this.#member.draining.signal;
+  }
+
+  /** Counts a message that has succeeded, or was given up. Don't count a retry. */
+  countMessage({ failed = false } = {}): void {
+    this.#member.messages[failed ? "failed" : "succeeded"]++;
   }
 
   /** Announces that the program is leaving. */

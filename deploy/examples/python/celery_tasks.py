@@ -1,17 +1,18 @@
-"""A Celery application that tells its agent which queues it is consuming.
+"""A Celery application that tells its agent which queues it is consuming, and how many tasks fail.
 
 coordsvc agent --group orders --instance-id "$HOSTNAME" -- celery -A celery_tasks worker -Q orders
 """
 
 import json
 import logging
+import multiprocessing
 import os
 import threading
 import time
 import urllib.request
 from typing import Any
 
-from celery import Celery, bootsteps
+from celery import Celery, bootsteps, signals
 from celery.concurrency import solo
 from celery.worker import state
 
@@ -21,10 +22,25 @@ DIRECT = urllib.request.build_opener(urllib.request.ProxyHandler({}))  # http_pr
 app = Celery("orders", broker=os.environ.get("BROKER_URL", "amqp://127.0.0.1"))
 
 
+# The pool's processes inherit these counters. A task that will be retried sends neither signal.
+succeeded, failed = multiprocessing.RawValue("q"), multiprocessing.RawValue("q")
+
+
+@signals.task_success.connect
+def count_success(**_: Any) -> None:
+    succeeded.value += 1  # without a lock, which a killed process would keep; a lost count does no harm
+
+
+@signals.task_failure.connect
+def count_failure(**_: Any) -> None:
+    failed.value += 1
+
+
 def report(queues: list[str]) -> None:
     if agent := os.environ.get("COORDSVC_AGENT"):
+        now = {"subscriptions": queues, "messages": {"succeeded": succeeded.value, "failed": failed.value}}
         try:
-            DIRECT.open(f"{agent}/subscriptions", json.dumps(queues).encode(), timeout=1).close()
+            DIRECT.open(f"{agent}/state", json.dumps(now).encode(), timeout=1).close()
         except OSError as error:  # keep working, whatever happens to the agent
             logging.getLogger(__name__).warning("cannot report to coordsvc: %s", error)
 

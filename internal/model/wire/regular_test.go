@@ -13,7 +13,7 @@ import (
 
 const usual = `{"instance_id": "a", "group": "g", "incarnation":"1","timestamp":"2026-07-27T12:00:00.5+02:00",` +
 	`"subscriptions":["x", "y","x"],"pending":[],"labels":{"a":"1","b":"2"},"in_flight_count":10,"progress":3,` +
-	`"load_factor":0.75,"is_leader":true}` + "\n"
+	`"messages":{"succeeded":5,"failed":1},"load_factor":0.75,"is_leader":true}` + "\n"
 
 const placed = `{"instance_id":"a","can_serve":["p-{0..9}","q]"],"capacity":null,"cannot":{"q":"no"},"prepared":[],` +
 	`"follows":12,"unanswered_seconds":1e-05,"replacement":false,"transient":false,"labels":{},` +

@@ -87,6 +87,10 @@ func allFields(record any) (objectKey, fields) {
 			fields{"instance_id": r.InstanceID, "subscription": r.Subscription, "reason": r.Reason, "until": r.End()}
 	case *state.Webhook:
 		return objectKey{"webhook", r.Owner(), r.ID}, webhookFields(r)
+	case *state.Stall:
+		if r.Reason != "" {
+			return objectKey{"stall", r.Group, r.Subscription}, fields{"reason": string(r.Reason)}
+		}
 	case *state.Incident:
 		if ack := r.Acknowledgement; ack != nil {
 			return objectKey{"incident", r.Group, r.ID}, fields{"acknowledged_at": ack.At, "note": ack.Note}

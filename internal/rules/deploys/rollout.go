@@ -9,7 +9,6 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/failures"
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/rules/peers"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -22,15 +21,14 @@ import (
 //	an idle old version gets work back after a complete rollout               begins
 //	a replaced canary is still there after the rollout that replaced it       begins
 //	its verdict is complete                                                   ends
-//	it is failing, and other versions have taken its work                     ends as failing
+//	it is failing, and has been rolled back: see isRolledBack                 ends as failing, for good
 //	its version has been gone for a minute, and others do all the work        is abandoned
 //	its version has been gone for ten minutes                                 is abandoned, or ends as failing**
 //	its version is in a crash loop within an hour after it was complete       goes on
 //	its version is back after the whole group had been gone                   goes on
-//	its version is back within 15 minutes after crashes, and crashes again    goes on, and absorbs the new rollout
 //
 //	*  except a version that the current one replaces: that is an undo, or an autoscaler
-//	** not during a crash loop of its version
+//	** not during a crash loop of its version, nor while others do the work
 
 const (
 	// givenUpAfter is how long a version may have no worker before its rollout is abandoned. It is twice the longest
@@ -175,7 +173,7 @@ func startsRuns(changes []state.RunChange, version string) bool {
 // replaced it. Either the whole group was down, or release 219b78f abandoned a canary after ten minutes. last may be
 // nil.
 func isVersionBack(last *state.Rollout, before []string, changes []state.RunChange) bool {
-	return last != nil && last.End != "" && last.End != state.RolloutComplete &&
+	return last != nil && last.End != "" && last.End != state.RolloutComplete && !last.RolledBack &&
 		slices.Contains(before, last.Version) && startsRuns(changes, last.Version) &&
 		(!last.LostAt.IsZero() || len(before) > 1)
 }
@@ -189,38 +187,10 @@ func failsProbation(d *state.Draft, last *state.Rollout) bool {
 	return streak.IsLoopOfVersion() && streak.Last.EndedAt.After(last.EndedAt) && d.Peers.Workers(last.Group) == 0
 }
 
-// earlierAttempt returns the rollout before r, if that had the same version, and has ended with crashes shortly before.
-func earlierAttempt(s *state.State, r *state.Rollout) *state.Rollout {
-	before := s.WatchedRollouts.Before(r)
-	if before == nil || before.Version != r.Version || before.End == state.RolloutComplete ||
-		s.LogOf(before).CrashCount == 0 {
-		return nil
-	}
-	// A rollout that was given up ends when its last worker was lost, but its streak waits for longer.
-	streak := s.Crashes.WorstOnVersion(r.Group, r.Version)
-	if r.BeganAt.Sub(before.EndedAt) < peers.LongestPause || streak != nil && streak.Since.Before(r.BeganAt) {
-		return before
-	}
-	return nil
-}
-
-// resumeAttempt replaces a rollout with the earlier attempt of its version, which was not repaired after all.
-func resumeAttempt(d *state.Draft, current, earlier *state.Rollout) *state.Rollout {
-	d.ForgetRollout(&d.WatchedRollouts, current)
-	again := *earlier
-	again.ReturnedAt = current.BeganAt
-	again.Moves += current.Moves
-	if !again.FailingSince.IsZero() {
-		d.EmitVerdict(&again, model.VerdictFailing, "it has crashed again")
-	}
-	return reopenRollout(d, &again, current.MovedAt)
-}
-
-func reopenRollout(d *state.Draft, ended *state.Rollout, movedAt time.Time) *state.Rollout {
+func reopenRollout(d *state.Draft, ended *state.Rollout, movedAt time.Time) {
 	again := ended.Reopened()
 	again.MovedAt = movedAt
 	d.PutWatchedRollout(again)
-	return again
 }
 
 // RecordExits writes the ends of processes into the logs of their groups' rollouts.
@@ -243,9 +213,6 @@ func recordExit(d *state.Draft, old, p *state.Peer, end *state.ProcessEnd) {
 	switch {
 	case r.End != "" && (!r.IsOnProbation(d.Now) || p.Version() != old.Version()): // the next deploy may kill
 	case end.How == state.Crashed:
-		if earlier := earlierAttempt(&d.State, r); earlier != nil && r.End == "" && d.WatchedRollouts.Contains(r) {
-			r = resumeAttempt(d, r, earlier)
-		}
 		d.RecordCrash(r, &end.Crash)
 	case end.How == state.CameBack && old.Since.After(r.BeganAt):
 		d.WithdrawCrash(r, end.Process)
@@ -288,8 +255,12 @@ func applyVerdict(d *state.Draft, r *state.Rollout, changes []state.RunChange) {
 	case j.streak.IsLoopOfVersion() && r.FailingSince.IsZero():
 		r.FailingSince = d.Now.UTC()
 		d.EmitVerdict(r, model.VerdictFailing, j.streak.Sentence())
+	case r.Fault != "" && !r.LostAt.IsZero() && j.hasWorkers():
+		r.FailingSince, r.Fault, r.RetriedAt, r.NewMessages = time.Time{}, "", d.Now.UTC(), model.MessageCounts{}
 	case !r.FailingSince.IsZero() && j.hasRecovered():
-		r.FailingSince = time.Time{}
+		r.FailingSince, r.Fault = time.Time{}, ""
+	case r.FailingSince.IsZero() && j.takesNoWork():
+		failFor(d, r, state.FaultNoWork)
 	}
 	if j.hasWorkers() {
 		r.LostAt = time.Time{}
@@ -305,7 +276,7 @@ func applyVerdict(d *state.Draft, r *state.Rollout, changes []state.RunChange) {
 		d.CutOfTransport(r.Group) == nil:
 		r.RolledBack = true
 		abandonRollout(d, r, j.describeRollback())
-	case !mayReturn && gone >= givenUpAfter:
+	case !mayReturn && gone >= givenUpAfter && !j.isWithdrawn():
 		abandonRollout(d, r, abandonReason(d, r))
 	}
 }
@@ -319,6 +290,9 @@ func abandonReason(d *state.Draft, r *state.Rollout) string {
 
 func abandonRollout(d *state.Draft, r *state.Rollout, reason string) {
 	r.Left = reason
+	if r.Fault != "" {
+		r.Left = DescribeFault(r) + "; " + reason
+	}
 	end := state.RolloutAbandoned
 	if !r.FailingSince.IsZero() {
 		end = state.RolloutFailing

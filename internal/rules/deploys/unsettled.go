@@ -6,6 +6,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/model/spelling"
+	"github.com/coordsvc/coordsvc/internal/rules/notify"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -64,9 +65,37 @@ func findObstacle(s *state.State, group, version string, now time.Time) string {
 		}
 		return fmt.Sprintf("a worker to last for %s, because %s", needed, streak.Sentence())
 	}
+	if trouble := findTrouble(s, group, version); trouble != "" {
+		return trouble
+	}
 	if newest := s.Peers.NewestWatched(group, version, withWork); newest != nil {
 		if left := newest.WorksSince().Add(s.Workloads.Of(group).StableFor).Sub(now); left > 0 {
 			return DescribeLasting(left)
+		}
+	}
+	return ""
+}
+
+// findTrouble returns what a rollout waits for because of a shortage, a conflict, an outage or failing messages. The
+// failure of a job is left to the version's own crashes, because it may be another job's.
+func findTrouble(s *state.State, group, version string) string {
+	if !s.Staffings.Of(group).ShortSince.IsZero() {
+		return "more workers, because " + notify.DescribeShortage(s, group)
+	}
+	for _, c := range s.Conflicts.Announced(group).First(1) {
+		return "the end of the conflict over " + c.Subscription
+	}
+	if r := s.WatchedRollouts.Current(group); r != nil && r.Version == version && findFailingMessages(r) != "" {
+		return findFailingMessages(r)
+	}
+	for _, stall := range s.Stalls.OfWorkIn(group) {
+		return "the end of the outage of " + stall.Subscription + ", which is " + string(stall.Reason)
+	}
+	for _, kind := range []model.EventType{model.EventSubscriptionUnserved, model.EventSubscriptionOrphaned} {
+		for _, cause := range []state.OutageCause{state.NoWorker, state.KeepsStopping, state.SharedID} {
+			for _, o := range s.Outages.WithCause(group, kind, cause).First(1) {
+				return "the end of the outage of " + o.Subscription + ", which is " + cause.Words()
+			}
 		}
 	}
 	return ""

@@ -4,12 +4,14 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/failures"
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/model/spelling"
 	"github.com/coordsvc/coordsvc/internal/rules/notify"
+	"github.com/coordsvc/coordsvc/internal/rules/peers"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -19,10 +21,12 @@ import (
 //	when                                                                     verdict      outlook
 //	-----------------------------------------------------------------------  -----------  -----------
 //	its version was in a crash loop, and no later worker has lasted          failing      the same
+//	its messages fail, or it takes no work: see work.go                      failing      the same
 //	all work has lasted on its version, although idle old workers may stay   complete
 //	its version has no worker, and no crashed one is expected back           progressing  undone
 //	its version has yet to recover from a crash                              progressing  crashing
 //	its group has an alarm                                                   progressing  troubled
+//	its messages fail, but are not judged yet                                progressing  troubled
 //	nothing has moved or crashed for two minutes                             progressing  on hold
 //	otherwise                                                                progressing  well
 
@@ -113,11 +117,10 @@ func (j *rolloutJudge) verdict() model.Judgement {
 	switch {
 	case j.streak.IsLoopOfVersion():
 		result.Verdict = model.VerdictFailing
-		is(model.OutlookFailing, "is failing", j.streak.Sentence())
+		is(model.OutlookFailing, "is failing", j.streak.Sentence()+j.describeDoubt())
 	case !j.FailingSince.IsZero():
 		result.Verdict = model.VerdictFailing
-		result.Dormant = true
-		is(model.OutlookFailing, "is failing", "its workers kept crashing, and no later one has lasted")
+		is(model.OutlookFailing, "is failing", DescribeFault(j.Rollout)+j.describeDoubt())
 	case j.isComplete():
 		result.Verdict = model.VerdictComplete
 		is(model.NoOutlook, "is complete", "")
@@ -129,21 +132,24 @@ func (j *rolloutJudge) verdict() model.Judgement {
 	case j.streak != nil && j.s.Jobs.Of(j.Group, j.streak.Subscription) != nil:
 		is(model.OutlookCrashing, "has had a failed run, and no later run has succeeded", j.streak.Sentence())
 	case j.streak != nil:
-		is(model.OutlookCrashing, "is not stable yet", j.streak.Sentence())
+		is(model.OutlookCrashing, "is not stable yet", j.streak.Sentence()+j.describeDoubt())
 	case j.now.Sub(j.crashedAt) < state.SteadyAfter:
 		is(model.OutlookCrashing, "has had a crash within the last minute", j.describeProgress())
 	case j.Number == 0:
 		is(model.OutlookWell, "is not complete yet", j.describeProgress())
 	case notify.HasAlarm(j.s, j.Group):
 		is(model.OutlookTroubled, "goes on, but the group needs attention", j.describeProgress())
+	case findFailingMessages(j.Rollout) != "":
+		is(model.OutlookTroubled, "has failing messages", "waiting for "+findFailingMessages(j.Rollout))
 	case !result.Active:
 		is(model.OutlookOnHold, "is on hold", j.describeProgress())
 		result.Parked = still >= parkedAfter
-	case earlierAttempt(j.s, j.Rollout) != nil:
-		is(model.OutlookWell, "has begun again after its crashes", j.describeProgress())
+	case describeMissing(j.s, j.Group) != "":
+		is(model.OutlookWell, "goes on, but "+describeMissing(j.s, j.Group), j.describeProgress())
 	default:
 		is(model.OutlookWell, "is going well", j.describeProgress())
 	}
+	result.CountsCrashes = j.streak != nil && strings.HasPrefix(result.Detail, j.streak.Sentence())
 	return result
 }
 
@@ -152,6 +158,9 @@ func JudgeEnded(r *state.Rollout) model.Judgement {
 	phrase := map[state.RolloutEnd]string{
 		state.RolloutComplete: "is complete", state.RolloutFailing: "failed", state.RolloutAbandoned: "was abandoned",
 	}[r.End]
+	if r.End == state.RolloutFailing && r.RolledBack {
+		phrase = "failed, and was rolled back"
+	}
 	return model.Judgement{Verdict: model.Verdict(r.End), Subject: SubjectOf(r), Phrase: phrase, Detail: r.Left}
 }
 
@@ -178,16 +187,32 @@ func (j *rolloutJudge) allWorkRuns() bool {
 
 func (j *rolloutJudge) stableFor() time.Duration { return j.s.Workloads.Of(j.Group).StableFor }
 
-// isRolledBack reports whether other versions have taken over all work for good. A crashed worker may be waiting for
-// its restart, and a dismissal hides its work. So after crashes, that takes a worker that has begun to work during the
-// rollout, or a streak that has waited for the restart in vain.
+// isRolledBack reports whether other versions have taken over all work for good. A worker that has failed may only be
+// waiting for its restart. So after a failure, that takes a worker that has begun during the rollout and has had the
+// work for a minute, or the longest wait for a restart.
 func (j *rolloutJudge) isRolledBack() bool {
-	var since time.Time
-	waitedInVain := j.streak != nil && !j.streak.IsOpen() && !j.streak.Last.EndedAt.Before(j.crashedAt)
-	if (j.streak.IsOpen() || !j.FailingSince.IsZero()) && !waitedInVain {
-		since = model.Later(j.BeganAt, j.ReturnedAt)
+	if !j.isWithdrawn() {
+		return false
 	}
-	return !j.hasWorkers() && j.allWorkRuns() && j.s.Peers.OtherAtWork(j.Group, j.Version, since) != nil
+	if !j.streak.IsOpen() && j.crashedAt.IsZero() && j.FailingSince.IsZero() {
+		return true
+	}
+	successor := j.s.Peers.OtherAtWork(j.Group, j.Version, j.BeganAt)
+	return successor != nil && j.now.Sub(successor.WorksSince()) >= state.SteadyAfter ||
+		!j.LostAt.IsZero() && j.now.Sub(j.LostAt) >= peers.LongestPause
+}
+
+// isWithdrawn reports whether the version has no worker, and others do all the work.
+func (j *rolloutJudge) isWithdrawn() bool {
+	return !j.hasWorkers() && j.allWorkRuns() && j.s.Peers.OtherAtWork(j.Group, j.Version, time.Time{}) != nil
+}
+
+// describeDoubt returns an addition to the verdict while a rollback looks like the delay of a restart, or "".
+func (j *rolloutJudge) describeDoubt() string {
+	if j.Number == 0 || !j.isWithdrawn() {
+		return ""
+	}
+	return "; it has no worker now, so it was either rolled back or is waiting for a restart"
 }
 
 func (j *rolloutJudge) describeRollback() string {
@@ -198,6 +223,12 @@ func (j *rolloutJudge) describeRollback() string {
 // hasRecovered reports whether the version has lasted since its last crash. Workers from before that prove nothing,
 // because the fault may lie in the work of one.
 func (j *rolloutJudge) hasRecovered() bool {
+	switch j.Fault {
+	case state.FaultMessages:
+		return j.HasSucceeded
+	case state.FaultNoWork:
+		return j.Moves > 0
+	}
 	later := slices.Concat(j.s.Peers.OldestWatched(j.Group, j.Version, true, j.crashedAt, sampledOfVersion),
 		j.s.Peers.OldestWatched(j.Group, j.Version, false, j.crashedAt, sampledOfVersion))
 	hasLasted := func(p *state.Peer) bool { return j.heard(p).Sub(p.WorksSince()) >= j.stableFor() }
@@ -225,7 +256,8 @@ func (j *rolloutJudge) isComplete() bool {
 		j.s.Peers.OtherAtWork(j.Group, j.Version, time.Time{}) != nil {
 		return false
 	}
-	if j.allWorkRuns() && (j.hasEndedInOrder() || j.runsAgain && j.crashedAt.IsZero() && !j.s.MayRest(j.Group)) {
+	if j.allWorkRuns() && findTrouble(j.s, j.Group, j.Version) == "" &&
+		(j.hasEndedInOrder() || j.runsAgain && j.crashedAt.IsZero() && !j.s.MayRest(j.Group)) {
 		return true
 	}
 	return j.hasWorkers() && j.now.Sub(cmp.Or(j.ReplacedAt, j.BeganAt)) >= min(failures.MinHealthyRun, j.stableFor()) &&

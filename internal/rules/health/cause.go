@@ -7,6 +7,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/failures"
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/model/spelling"
 	"github.com/coordsvc/coordsvc/internal/rules/placement"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
@@ -87,6 +88,10 @@ func causeOfObstacle(obstacle string) string {
 func causeOfStall(s *state.State, stall *state.Stall) string {
 	step := s.Checkpoints.LookUp(stall.Group, stall.Subscription).Step()
 	switch {
+	case stall.Reason == state.StallFailing:
+		return "most messages fail"
+	case stall.Reason == state.StallBehind:
+		return "the lag has stayed above max_behind, which is " + spelling.Age(s.Workloads.Of(stall.Group).MaxBehind)
 	case stall.Postponed && step != nil:
 		return "the step failed, and next_in has put off its retry (`workload run` retries now): " + step.Error
 	case stall.Reports == 0:

@@ -168,10 +168,15 @@ func (t *Problem) describeMissingWorkers(s *state.State, now time.Time, some []*
 	all := departuresOf(s, some)
 	example, alike := s.Placements.CommonestUnserved(group)
 	switch {
+	case len(all) > 0 && all[0].hasFinished() && t.describeIdleVersion(s, now, group):
 	case len(all) > 0:
 		t.describeLeavers(s, now, all)
 	case example != nil && s.Placements.Get(some[0].Name()) != nil:
-		t.Cause = withPartialCount(OfPlacement(s, now, example).Cause, min(alike, t.Count), t.Count)
+		status := OfPlacement(s, now, example)
+		t.Cause = withPartialCount(status.Cause, min(alike, t.Count), t.Count)
+		if status.Obstacle == "failing" && alike >= t.Count {
+			t.What = countWithVerb(t.Count, "subscription") + " failing"
+		}
 		if !s.Wanted(group, example.Subscription) {
 			t.Advice = "Start a worker. " + adviceToDismiss(group, example.Subscription, t.Count) +
 				" If the group scales to zero, run " + shellCommand("workload set", group, "min_workers=0") + "."

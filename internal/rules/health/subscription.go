@@ -47,6 +47,9 @@ func (s State) DisplayName() string {
 	return string(s)
 }
 
+// MessagesFail and TooFarBehind are the obstacles of work that has a worker. A dismissal ends their alarm.
+const MessagesFail, TooFarBehind = "messages_fail", "behind"
+
 // Status says whether a subscription works.
 type Status struct {
 	State State
@@ -160,7 +163,14 @@ func statusOfServed(s *state.State, x *state.Placement) Status {
 // in conflict. owner may be "".
 func statusOfRunning(s *state.State, k model.SubscriptionKey, owner string) (_ Status, found bool) {
 	if stall := stallOf(s, k, owner); stall != nil {
-		return Status{State: Stalled, Since: stall.Since, Cause: causeOfStall(s, stall), NeedsPerson: true}, true
+		status := Status{State: Stalled, Since: stall.Since, Cause: causeOfStall(s, stall), NeedsPerson: true}
+		switch stall.Reason {
+		case state.StallFailing:
+			status.State, status.Obstacle = Failing, MessagesFail
+		case state.StallBehind:
+			status.Obstacle = TooFarBehind
+		}
+		return status, true
 	}
 	if streak := s.Crashes.Of(k.Group, k.Subscription); streak.InterruptsWork() {
 		status := Status{State: Failing, Since: streak.Since, Cause: crashes, NeedsPerson: true}

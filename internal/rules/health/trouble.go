@@ -122,6 +122,7 @@ func (t *Problem) findCause(s *state.State, now time.Time, group string) {
 		t.describeFailingRun(s, s.Rollouts.Failing(group))
 	case model.EventSubscriptionStalled:
 		t.Cause = mostCommonStallCause(s, group)
+		t.describeStalledWork(s, now, group)
 	case model.EventSubscriptionConflict:
 		t.describeConflict(s, group)
 	case model.EventSubscriptionStuck, model.EventSubscriptionOverdue:

@@ -112,6 +112,14 @@ func CountOutage(d *state.Draft, old, next *state.Outage) {
 	}
 }
 
+// OutageOf returns the outage of work that is failing or too far behind, or nil for any other stall.
+func OutageOf(s *state.Stall) *state.Outage {
+	if s.Reason == "" {
+		return nil
+	}
+	return &state.Outage{Group: s.Group, Subscription: s.Subscription, Cause: state.OutageCause(s.Reason), Since: s.Since}
+}
+
 func countIncident(d *state.Draft, group string) {
 	t := totalsOf(&d.State, d.Now, group, d.KnownSize(group))
 	t.dayOf(d.Now).Incidents++
@@ -179,6 +187,9 @@ func ReportOn(s *state.State, now time.Time, group string, days int) Report {
 		if o.Raised() {
 			t.addOutage(o, size)
 		}
+	}
+	for _, stall := range s.Stalls.OfWorkIn(group) {
+		t.addOutage(OutageOf(stall), size)
 	}
 	r := Report{Group: group, Since: model.Later(model.Earlier(t.Since, t.now), StartOf(DateOf(now)-int64(days)+1))}
 	for date := DateOf(r.Since); date <= DateOf(now); date++ {

@@ -24,7 +24,7 @@ import (
 //	streak        loop          three crashes span alert_after, or no worker follows for as long; that raises
 //	                            subscription.orphaned
 //	streak, loop  dormant       other versions do the work, and this one is gone: see crash_loop_end.go
-//	dormant       streak, loop  the same version crashes again
+//	dormant       streak, loop  the same version crashes again, unless it was rolled back and deployed anew
 //	any           (no record)   a worker of that version has lasted for EndsAfter, or the work is paused or has no row
 //	streak        (no record)   a later process shuts down in order, as a job does
 //	loop          (no record)   the same, if no crash has been noticed for a minute
@@ -128,13 +128,20 @@ func (r Rules) countEnd(d *state.Draft, streak *state.CrashStreak, end *state.Pr
 		hidesLoop := end.OfReplacement && streak.IsLoop() && !last.OfReplacement
 		switch {
 		case ranTogether, hidesLoop:
-		case end.Version == last.Version && end.Lasted >= streak.EndsAfter(d.Workloads.Of(streak.Group).AlertAfter):
+		case end.Version == last.Version && end.Lasted >= streak.EndsAfter(d.Workloads.Of(streak.Group).AlertAfter),
+			end.Version == last.Version && wasDeployedAgain(d, streak):
 			*streak = state.CrashStreak{Group: streak.Group, Subscription: streak.Subscription}
 			countCrash(streak, end)
 		case end.Version == last.Version, last.ID == "", !anyIsStable(d, workersOf(d, streak), end.Version):
 			countCrash(streak, end)
 		}
 	}
+}
+
+// wasDeployedAgain reports whether the version of a streak has got a new rollout since its last crash.
+func wasDeployedAgain(d *state.Draft, streak *state.CrashStreak) bool {
+	r := d.WatchedRollouts.Newest(streak.Group)
+	return r != nil && r.Version == streak.Last.Version && r.BeganAt.After(streak.Last.EndedAt)
 }
 
 func withdrawLastCrash(streak *state.CrashStreak) {

@@ -60,7 +60,8 @@ func mayStall(p *state.Peer, sub string) bool {
 
 // MarkStalled records that a subscription has not advanced or reported for too long, and emits subscription.stalled.
 func MarkStalled(d *state.Draft, s *state.Stall, behindSeconds float64) {
-	if d.Stalls.Get(s.Name()) != nil || !mayStall(d.Peers.Get(state.Name(s.Group, s.InstanceID)), s.Subscription) {
+	if d.Stalls.Get(s.Name()) != nil || d.Stalls.OfWork(s.Group, s.Subscription) != nil ||
+		!mayStall(d.Peers.Get(state.Name(s.Group, s.InstanceID)), s.Subscription) {
 		return
 	}
 	if x := d.Placements.Get(state.Name(s.Group, s.Subscription)); x != nil && x.Pause != nil {
@@ -120,6 +121,7 @@ func EndStalls(d *state.Draft, names []string) (rest []string) {
 
 // EndStall deletes a stall, and emits its end.
 func EndStall(d *state.Draft, s *state.Stall) {
+	incidents.CountOutage(d, incidents.OutageOf(s), nil)
 	d.PutStall(s.Name(), nil)
 	if step := d.Checkpoints.LookUp(s.Group, s.Subscription).Step(); step != nil && step.Errors > 0 && !s.Postponed {
 		d.EnqueuePlacement(state.Name(s.Group, s.Subscription)) // a hang may have ended in a postponed retry
@@ -134,7 +136,7 @@ func EndStall(d *state.Draft, s *state.Stall) {
 func UpdateStalls(d *state.Draft, name string, p *state.Peer) {
 	var left []*state.Stall
 	for _, s := range d.Stalls.All(name) {
-		if !s.RunEnded && !mayStall(p, s.Subscription) {
+		if !s.RunEnded && s.Reason == "" && !mayStall(p, s.Subscription) {
 			left = append(left, s)
 		}
 	}

@@ -149,7 +149,11 @@ func (o *placementUpdate) applyMemberChange() {
 // restartAfterChange restarts the subscription on the same worker, after a change that may be the fix for its failures.
 func (o *placementUpdate) restartAfterChange(cause string) {
 	o.overrideMoveReason(model.RunRestarted, cause)
-	if o.Streak > 0 {
+	switch {
+	case o.Streak > 0 && o.IsUnserved(): // its alarm lasts until the work advances
+		o.Failures = 0
+		o.endBackoff()
+	case o.Streak > 0:
 		o.forgetBadRuns()
 	}
 	if o.Running() {

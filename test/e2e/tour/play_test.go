@@ -115,7 +115,7 @@ var varying = regexp.MustCompile(strings.Join([]string{
 	`\d{4}-\d\d-\d\dT[\d:.]+Z`,
 	`\b(\d+[hm])*[\d.]+(ms|µs|s)\b`,
 	`\d{12,}|\b(wh|sil|orp|inc)_\w+`, // tokens and ids
-	`(?m:\S+-\d+ +[1-9]\d*$)`,    // a step's count, and the process that saved it
+	`(?m:\S+-\d+ +[1-9]\d*$)`,        // a step's count, and the process that saved it
 	`\b(worker|replica)-\d\b|\breplacement-\w{8}\b`,
 	`\b\d+ (records|s)\b`,
 }, "|"))

@@ -76,6 +76,7 @@ func playDay(t *testing.T, seed uint64, census *census) {
 	d.logging.Lock()
 	d.check()
 	d.logging.Unlock()
+	d.playBadResults()
 	if t.Failed() || os.Getenv("TEAM_STORY") != "" {
 		t.Logf("%+v\n%s", d.team, d.story())
 	}
@@ -126,6 +127,7 @@ type day struct {
 	// repeated has the times in which work has kept stopping.
 	repeated []outage
 	job      job
+	results  results
 	census   *census
 
 	logging sync.Mutex
@@ -145,6 +147,7 @@ func newDay(t *testing.T, seed uint64) *day {
 	drawNeeds(dice{rand.New(rand.NewPCG(seed, 3))}, &d.team)
 	drawSideJob(dice{rand.New(rand.NewPCG(seed, 5))}, &d.team)
 	drawNeighbours(dice{rand.New(rand.NewPCG(seed, 4))}, &d.team)
+	drawResults(dice{rand.New(rand.NewPCG(seed, 6))}, &d.team)
 	return d
 }
 
@@ -187,6 +190,7 @@ func (d *day) declaring(subscriptions bool) func(context.Context, *replica) erro
 	w := model.DefaultWorkload(group)
 	w.AlertAfter = d.AlertAfter
 	w.DismissAfter = d.DismissAfter
+	w.MaxBehind = d.Results.MaxBehind
 	switch {
 	case d.ScalesToZero:
 		w.MinWorkers = new(0)

@@ -63,6 +63,7 @@ type team struct {
 	// NarrowPager adds a pager beside the chat, which takes only one kind of alarm.
 	NarrowPager bool
 	Neighbours  neighbourHabits
+	Results     resultHabits
 }
 
 // dice draws the choices of one seed.

@@ -59,7 +59,7 @@ func (d *day) compareSurfaces(reader *query.Reader, record *query.RolloutRecord)
 	if shown := board.Current(); shown != nil && shown.Judgement != record.Judgement {
 		disagrees("the page", shown.String())
 	}
-	loops := record.Outlook == model.OutlookFailing && !record.Dormant
+	loops := record.Outlook == model.OutlookFailing && record.CountsCrashes
 	mustSayIt := loops || record.Active && !board.Health.Level.NeedsPerson()
 	says := []string{board.Health.Reason}
 	for _, trouble := range board.Health.Problems {

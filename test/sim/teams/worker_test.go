@@ -36,6 +36,7 @@ type worker struct {
 	crashed, standsBy       bool
 	isReplacement           bool
 	frozenUntil             time.Time
+	messages                model.MessageCounts
 	contact
 }
 
@@ -186,6 +187,7 @@ func (w *worker) heartbeat() (hb model.Heartbeat, sends bool) {
 	if w.ChangingLabel {
 		hb.Labels["uptime"] = now.Sub(w.alive.from).String()
 	}
+	w.reportResults(&hb)
 	return hb, (!drains || w.Drain != sendsNothing) && !now.Before(w.frozenUntil)
 }
 

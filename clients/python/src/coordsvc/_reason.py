@@ -5,13 +5,18 @@ import traceback
 from pathlib import Path
 
 MAX_REASON = 200
+MAX_NOTE = 90
 
 
 def reason_of(error: BaseException) -> str:
-    """Returns the type, the message and the place. Only the message is shortened."""
-    place = _place(error)
-    text = "".join(traceback.format_exception_only(error)).strip()
-    return _cut(text, MAX_REASON - len(place.encode())) + place
+    """Returns the type, the message, the place and the last note. The message is shortened first."""
+    end = _place(error)
+    described = traceback.TracebackException.from_exception(error, limit=0)
+    if notes := getattr(error, "__notes__", None):
+        end += " " + _cut(str(notes[-1]), MAX_NOTE)
+    described.__notes__ = None
+    text = "".join(described.format_exception_only()).strip()
+    return _cut(text, MAX_REASON - len(end.encode())) + end
 
 
 def _place(error: BaseException) -> str:

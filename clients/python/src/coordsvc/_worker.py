@@ -17,10 +17,11 @@ class Reporting(Member):
         self.serves: list[str] = []
         self.lost: frozenset[str] = frozenset()
         self.draining = threading.Event()
+        self.messages: Json = {}
         self._finished = False
 
     def describe(self) -> Json:
-        return {"subscriptions": self.serves, "pending": self.serves if self.draining.is_set() else []}
+        return {"subscriptions": self.serves, "pending": self.serves if self.draining.is_set() else [], **self.messages}
 
     def apply(self, reply: Json) -> None:
         lost = {loss["subscription"]: loss["holder"] for loss in reply.get("lost") or []}
@@ -73,6 +74,8 @@ class Worker:
         self._member = Reporting(service, group, instance_id, dict(labels or {}), drain)
         self._member.serves = list_of(serves)
         self._left: concurrent.futures.Future[None] | None = None
+        self._counting = threading.Lock()
+        self._counts = {"succeeded": 0, "failed": 0}
 
     @property
     def serves(self) -> tuple[str, ...]:
@@ -93,6 +96,12 @@ class Worker:
     def draining(self) -> threading.Event:
         """Set after `drain`, or when an operator asks for one. Finish the work and leave the block then."""
         return self._member.draining
+
+    def count_message(self, *, failed: bool = False) -> None:
+        """Count a message that has succeeded, or was given up. Don't count a retry. Any thread may call it."""
+        with self._counting:
+            self._counts["failed" if failed else "succeeded"] += 1
+            self._member.messages = {"messages": dict(self._counts)}
 
     def start(self) -> Self:
         """Begin the heartbeats, and wait for the first. Raises Refused, but goes on if the service is unavailable."""

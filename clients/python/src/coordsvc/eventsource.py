@@ -5,6 +5,7 @@ import contextlib
 import contextvars
 import dataclasses
 import datetime
+import inspect
 from collections.abc import AsyncIterator, Callable, Mapping
 from signal import SIGINT, SIGTERM
 from typing import Any
@@ -84,7 +85,9 @@ async def run_projections(
         await outlast_cancellation(running, projection.stop)
         running.result()
 
-    await serve(project, projections, **{"signals": (SIGTERM, SIGINT), **options})
+    # The label makes the service refuse `workload checkpoint`, which would have no effect.
+    labels = {**(options.get("labels") or {}), "checkpoints": "eventsource"}
+    await serve(project, projections, **{"signals": (SIGTERM, SIGINT), **options, "labels": labels})
 
 
 @contextlib.asynccontextmanager
@@ -112,6 +115,32 @@ def _cause_of(error: BaseException) -> BaseException:
     return error
 
 
+class _Subscriber:
+    """Stands for a subscriber, and keeps its last failure. The library reports its own error, and names no event."""
+
+    def __init__(self, subscriber: Any) -> None:
+        self._subscriber = subscriber
+        self.event: DomainEvent | None = None  # that has not been handled successfully
+        self.error: Exception | None = None
+
+    def __getattr__(self, name: str) -> Any:
+        attribute = getattr(self._subscriber, name)
+        if name not in ("handle", "handle_batch") or not callable(attribute):
+            return attribute
+
+        async def handle(events: Any) -> None:
+            self.event, self.error = events if name == "handle" else events[0], None
+            try:
+                if inspect.isawaitable(result := attribute(events)):
+                    await result
+            except Exception as error:
+                self.error = error
+                raise
+            self.event = None
+
+        return handle
+
+
 class _Projection:
     """The feed, the bus and the checkpoints of one SubscriptionManager, which lives as long as one Share.
 
@@ -134,7 +163,8 @@ class _Projection:
         if not await _fence.take(self._engine, self._share):
             raise self._lose()
         manager = SubscriptionManager(self, self, self, enable_tracing=False)
-        await manager.subscribe(create(self._share), config=config, name=self._share.subscription)
+        subscriber: Any = _Subscriber(create(self._share))
+        await manager.subscribe(subscriber, config=config, name=self._share.subscription)
         try:
             for error in (await manager.start()).values():  # returns when it has caught up
                 if error:
@@ -149,8 +179,18 @@ class _Projection:
                 with contextlib.suppress(TimeoutError):
                     await asyncio.wait_for(self._stopped.wait(), poll)
             self._share.check()
+        except Exception as error:
+            if subscriber.event is None or config.continue_on_error or isinstance(error, Lost):
+                raise
+            failure = subscriber.error or error  # a timeout is raised outside the handler
+            failure.add_note(self._describe(subscriber.event))
+            raise failure from failure.__cause__
         finally:
             await manager.stop()
+
+    def _describe(self, event: DomainEvent) -> str:
+        position = self.positions.get(event.event_id)
+        return f"in event {position.key[0] if position else '?'}, {event.event_id}, {event.event_type}"
 
     @contextlib.asynccontextmanager
     async def _fenced(self) -> AsyncIterator[AsyncConnection]:

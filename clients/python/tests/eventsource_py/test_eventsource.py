@@ -1,5 +1,6 @@
 import asyncio
 import contextlib
+import re
 import signal
 import sqlite3
 import time
@@ -221,13 +222,20 @@ async def test_run_projections_retries_a_failed_event_and_rolls_a_second_commit_
     assert projection.seen == [0, 1, 1, 2]
 
 
-async def test_run_projections_reports_why_catching_up_failed(projection, database):
+async def test_run_projections_names_a_failing_event_which_the_manuals_steps_skip(projection, database):
     async def broken(event):
-        raise OSError("the disk is full")
+        if event.n == 1:
+            raise OSError("the disk is full" + "!" * 200)
+        await projection.fenced(event)
 
-    await database.append(1)
+    await database.append(2)
     projection.write = broken
     projection.gate.set()
     projection.start()
-    await soon(lambda: projection.service.placement("p").get("failure"))
-    assert "the disk is full" in projection.service.placement("p")["failure"]
+    await soon(lambda: projection.seen.count(1) >= 2 and projection.service.placement("p").get("failure"))
+    reason = r"OSError: the disk is full!+ \(test_eventsource.py:\d+\) in event 2, [-0-9a-f]{36}, Counted"
+    assert re.fullmatch(reason, projection.service.placement("p")["failure"])
+
+    database.query("UPDATE projection_checkpoints SET position_token = json_set(position_token, '$.k[0]', 2)")
+    await database.caught_up(["p"])
+    assert database.query("SELECT n FROM rows") == [(0,), (2,)]

@@ -10,6 +10,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
 
 /**
@@ -68,6 +69,16 @@ public final class Reporter implements AutoCloseable {
         name.strip(), Map.of("position", carried, "behind_seconds", Share.lagSeconds(behind)));
   }
 
+  /** Counts a message that has succeeded. The service raises an alarm if most keep failing. */
+  public void messageSucceeded() {
+    work.succeeded.increment();
+  }
+
+  /** Counts a message that was given up. Don't count one that will be retried. */
+  public void messageFailed() {
+    work.failed.increment();
+  }
+
   private static List<String> sorted(Collection<String> names) {
     return names.stream()
         .map(String::strip)
@@ -111,6 +122,8 @@ public final class Reporter implements AutoCloseable {
     private final Member member;
     private final Consumer<String> onLost;
     private final Map<String, Object> positions = new ConcurrentHashMap<>();
+    private final LongAdder succeeded = new LongAdder();
+    private final LongAdder failed = new LongAdder();
     private volatile List<String> serves;
     private boolean finished;
     private Set<String> lost = Set.of();
@@ -125,6 +138,9 @@ public final class Reporter implements AutoCloseable {
       List<String> now = serves;
       heartbeat.put("subscriptions", now);
       heartbeat.put("pending", member.departure.hasBegun() ? now : List.of());
+      if (succeeded.sum() + failed.sum() > 0) {
+        heartbeat.put("messages", Map.of("succeeded", succeeded.sum(), "failed", failed.sum()));
+      }
       Map<String, Object> reports = new HashMap<>(positions);
       reports.keySet().retainAll(Set.copyOf(now));
       if (!reports.isEmpty()) {
