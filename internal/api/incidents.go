@@ -67,7 +67,9 @@ func incident(r query.Incident) apigen.Incident {
 		out.Rollout = &apigen.IncidentRollout{Version: orNull(d.Version), BeganAt: responseTime(d.BeganAt)}
 	}
 	if ack := r.Acknowledgement; ack != nil {
-		out.Acknowledgement = &apigen.Acknowledgement{At: responseTime(ack.At), By: orNull(ack.By), Note: orNull(ack.Note)}
+		out.Acknowledgement = &apigen.Acknowledgement{
+			At: responseTime(ack.At), By: orNull(ack.By), Note: orNull(ack.Note),
+		}
 	}
 	return out
 }

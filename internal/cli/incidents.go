@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"net/url"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -23,7 +24,8 @@ func incidentsCommand(s *streams) *cobra.Command {
 	client := &clientFlags{streams: s}
 	var since, until string
 	cmd := &cobra.Command{
-		Use: "incidents", Short: "List the open and recent incidents, or acknowledge one", SuggestFor: []string{"outages"},
+		Use: "incidents", Short: "List the open and recent incidents, or acknowledge one",
+		SuggestFor: []string{"outages"},
 		Long: `List the open incidents and then the past ones, newest first. An incident is one occasion on which
 a group needed a person. With -o json, each has its findings and the messages that were sent.`,
 		Example: "  coordsvc incidents orders --since 30d",
@@ -51,7 +53,9 @@ a group needed a person. With -o json, each has its findings and the messages th
 		if len(all) == 0 {
 			client.warnOfUnknownGroups(ctx, groups...)
 		}
-		slices.SortStableFunc(all, func(a, b decoded[rest.Incident]) int { return compareIncidents(&a.value, &b.value) })
+		slices.SortStableFunc(all, func(a, b decoded[rest.Incident]) int {
+			return compareIncidents(&a.value, &b.value)
+		})
 		client.printf("%s", incidentTable(valuesOf(all)))
 		return client.printJSON(map[string]any{"items": all})
 	})
@@ -158,7 +162,7 @@ func printReliability(ctx context.Context, client *clientFlags, groups []string,
 		return err
 	}
 	all, err := getAllOf[rest.GroupSummary](ctx, client, "/v1/groups",
-		url.Values{"reliability_days": {fmt.Sprint(days)}}, groups)
+		url.Values{"reliability_days": {strconv.Itoa(days)}}, groups)
 	if err != nil {
 		return err
 	}

@@ -16,7 +16,8 @@ import (
 func (c *Coordinator) Acknowledge(ctx context.Context, id, note string) (query.Incident, error) {
 	note = strings.TrimSpace(note)
 	if len(note) > maxReason {
-		return query.Incident{}, model.Invalid("/note", fmt.Sprintf("is %d bytes; at most %d are kept", len(note), maxReason))
+		return query.Incident{}, model.Invalid("/note",
+			fmt.Sprintf("is %d bytes; at most %d are kept", len(note), maxReason))
 	}
 	known, err := c.reader.Incident(id)
 	if err != nil {

@@ -97,7 +97,9 @@ func (w *workReview) noteDismissals(d *state.Draft) {
 			delete(w.raised, name)
 		}
 	}
-	maps.DeleteFunc(w.dismissedAt, func(name string, _ time.Time) bool { return d.Row(state.SplitName(name)) == state.NoRow })
+	maps.DeleteFunc(w.dismissedAt, func(name string, _ time.Time) bool {
+		return d.Row(state.SplitName(name)) == state.NoRow
+	})
 }
 
 // sendersBySubscription leaves out the subscriptions that neither have a failed message nor are failing.

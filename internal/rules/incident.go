@@ -45,7 +45,8 @@ func describeRaised(d *state.Draft) {
 		raised := byIncident[id]
 		key := state.AlarmKey{Incident: id, Group: r.Group}
 		for _, t := range health.OfIncident(&d.State, d.Now, notify.KindsIn(&d.State, id), key) {
-			if slices.ContainsFunc(raised, func(a *state.OpenAlarm) bool { return incidents.IsSameKind(a.Kind, t.Event) }) {
+			isOfKind := func(a *state.OpenAlarm) bool { return incidents.IsSameKind(a.Kind, t.Event) }
+			if slices.ContainsFunc(raised, isOfKind) {
 				cause := spelling.Shorten(age.ReplaceAllString(t.Cause, "$1 earlier"), causeBytes)
 				incidents.AddFinding(&r, state.Finding{
 					At: d.Now.UTC(), Kind: t.Event, What: t.What, Cause: cause, Count: t.Count,

@@ -51,7 +51,8 @@ func (p *screen) incidentFacts(r *query.Incident) []views.Fact {
 		fact("Began", p.clock(r.StoppedAt)), fact("First alarm", p.clock(r.OpenedAt)), fact("Ended", p.clock(r.EndedAt)),
 		fact("Deploy before it", p.deployLink(r)), fact("ID", name(r.ID)),
 		fact("First cause", when(!r.IsOpen(), span("long", cause))), fact("First error", span("long", name(r.Error))),
-		fact("Other incidents", when(!r.IsAboutService(), p.linkTo(p.at("/alarms", paramGroup, r.Group), "of this group"))),
+		fact("Other incidents",
+			when(!r.IsAboutService(), p.linkTo(p.at("/alarms", paramGroup, r.Group), "of this group"))),
 		fact("Subscriptions", span("long", firstFew(r.Subscriptions, r.Count, state.SubscriptionsListed, link))),
 	}
 }
@@ -102,7 +103,8 @@ func (p *screen) incidentTimeline(r *query.Incident) node {
 	t.note(when(!slices.ContainsFunc(r.Messages, wasTold), "No chat or pager has got a message about this incident."))
 	t.note(p.linkTo(p.at("/audit", paramGroup, r.Group),
 		plural(unlisted, "1 earlier change is in the audit.", "{} earlier changes are in the audit.")))
-	from, to := formatRFC3339(r.StoppedAt.Add(-time.Minute)), pick(r.IsOpen(), "", formatRFC3339(r.EndedAt.Add(time.Minute)))
+	from := formatRFC3339(r.StoppedAt.Add(-time.Minute))
+	to := pick(r.IsOpen(), "", formatRFC3339(r.EndedAt.Add(time.Minute)))
 	return t.links(p.to("events", p.at("/events", paramGroup, r.Group, paramFrom, from, paramTo, to)))
 }
 

@@ -29,8 +29,8 @@ func outageCauses() []outageWords {
 	}
 }
 
-// outagesByCause returns some of the outages with a cause, and counts them. The outage of a whole group is returned only
-// if there is no other, and counts as 0.
+// outagesByCause returns some of the outages with a cause, and counts them. The outage of a whole group is returned
+// only if there is no other, and counts as 0.
 type outagesByCause func(state.OutageCause) (some []*state.Outage, count int)
 
 func outagesOfGroup(s *state.State, kind model.EventType, group string) outagesByCause {

@@ -48,7 +48,10 @@ func (s State) DisplayName() string {
 }
 
 // MessagesFail and TooFarBehind are the obstacles of work that has a worker. A dismissal ends their alarm.
-const MessagesFail, TooFarBehind = "messages_fail", "behind"
+const (
+	MessagesFail = "messages_fail"
+	TooFarBehind = "behind"
+)
 
 // Status says whether a subscription works.
 type Status struct {

@@ -26,7 +26,8 @@ func (t *Problem) describeStalledWork(s *state.State, now time.Time, group strin
 	}
 	t.What = countWithVerb(t.Count, "subscription") + " failing"
 	t.Cause = first.Messages.String() + " had failed at the alarm, most on " + shortName(first.InstanceID)
-	t.Advice = "Read the log of " + shortName(first.InstanceID) + ". The alarm ends when most messages succeed, or with " +
+	t.Advice = "Read the log of " + shortName(first.InstanceID) +
+		". The alarm ends when most messages succeed, or with " +
 		shellCommand("orphans dismiss --group", group, first.Subscription) + "."
 	if r := s.WatchedRollouts.Current(group); r != nil && r.NewMessages.AreFailing() {
 		t.Cause += "; " + deploys.JudgeRollout(s, r, now).String()

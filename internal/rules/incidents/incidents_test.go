@@ -2,6 +2,7 @@ package incidents
 
 import (
 	"fmt"
+	"strconv"
 	"testing"
 	"time"
 
@@ -101,7 +102,7 @@ func TestForget_KeepsOpenIncidentsAndTakesFromTheLargestGroup(t *testing.T) {
 	}
 	add("quiet", "only")
 	for i := range KeptInGroup + 1 {
-		add("g", fmt.Sprint(i))
+		add("g", strconv.Itoa(i))
 	}
 	Forget(n.Draft)
 	assert.Nil(t, n.Incidents.Get("0"))
@@ -143,12 +144,14 @@ func TestReportOn_SplitsAnOutageAtMidnightAndSaysWhatItCovers(t *testing.T) {
 	n := newNight("a", "b")
 	began := n.Now
 	n.pass(3 * time.Hour)
-	CountOutage(n.Draft, &state.Outage{Group: "g", Subscription: "a", Cause: state.NoWorker, Since: began.Add(30 * time.Minute)}, nil)
+	CountOutage(n.Draft,
+		&state.Outage{Group: "g", Subscription: "a", Cause: state.NoWorker, Since: began.Add(30 * time.Minute)}, nil)
 	n.pass(time.Hour)
 	r := ReportOn(&n.State, n.Now, "g", 30)
 	assert.Equal(t, began, r.Since)
 	assert.Equal(t, []state.Day{
-		{Date: DateOf(began), Wanted: 2 * 3600, Down: 1800}, {Date: DateOf(began) + 1, Wanted: 2 * 3 * 3600, Down: 2 * 3600},
+		{Date: DateOf(began), Wanted: 2 * 3600, Down: 1800},
+		{Date: DateOf(began) + 1, Wanted: 2 * 3 * 3600, Down: 2 * 3600},
 	}, r.Days)
 
 	n.pass(30 * day)
@@ -199,6 +202,7 @@ func TestCountOutage_LeavesOutWhatAnEarlierIncidentHasHad(t *testing.T) {
 func TestEnd_CountsNothingAsDownThatRunsAgain(t *testing.T) {
 	t.Parallel()
 	n := newNight("a", "b", "c")
-	End(n.Draft, &state.Incident{ID: "i", Group: "g", Subscriptions: []string{"a"}, Count: 3, Outcome: state.Outcome{Down: 2}})
+	End(n.Draft,
+		&state.Incident{ID: "i", Group: "g", Subscriptions: []string{"a"}, Count: 3, Outcome: state.Outcome{Down: 2}})
 	assert.Equal(t, state.Outcome{Running: 3}, n.Incidents.Get("i").Outcome)
 }

@@ -72,8 +72,8 @@ func add(d *state.Draft, r *state.Incident, a *state.OpenAlarm) state.InIncident
 	return state.InIncident{Incident: r.ID, RaisedIn: d.Number}
 }
 
-// troubleBegan returns when the trouble of a new alarm began. Work has stopped when its worker fell silent, and not only
-// at the timeout. A crash loop begins with its first crash, but no time belongs to two incidents.
+// troubleBegan returns when the trouble of a new alarm began. Work has stopped when its worker fell silent, and not
+// only at the timeout. A crash loop begins with its first crash, but no time belongs to two incidents.
 func troubleBegan(s *state.State, a *state.OpenAlarm) time.Time {
 	began := a.Since
 	if !a.Kind.IsOfOutage() || a.Subscription == "" {

@@ -117,7 +117,9 @@ func OutageOf(s *state.Stall) *state.Outage {
 	if s.Reason == "" {
 		return nil
 	}
-	return &state.Outage{Group: s.Group, Subscription: s.Subscription, Cause: state.OutageCause(s.Reason), Since: s.Since}
+	return &state.Outage{
+		Group: s.Group, Subscription: s.Subscription, Cause: state.OutageCause(s.Reason), Since: s.Since,
+	}
 }
 
 func countIncident(d *state.Draft, group string) {

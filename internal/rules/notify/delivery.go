@@ -36,8 +36,8 @@ const (
 )
 
 // Recipients returns the ids of the webhooks that must receive an event. It applies their filters and the active
-// silences. A webhook is left out if a message about the same incident is already queued for it, or if its queue is full.
-// If the ledger entry has room, the latter is recorded as a dead delivery.
+// silences. A webhook is left out if a message about the same incident is already queued for it, or if its queue is
+// full. If the ledger entry has room, the latter is recorded as a dead delivery.
 func (r Rules) Recipients(d *state.Draft, e *model.Event, text json.RawMessage, eventKey string) (to []string) {
 	for id, w := range d.Webhooks.All() {
 		if wantsEvent(&d.State, w, e) {

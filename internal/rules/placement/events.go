@@ -17,7 +17,8 @@ type batchedEvent struct {
 func (b *eventBatch) add(k model.SubscriptionKey, kind model.EventType, reason, incident string) {
 	if n := len(*b); n > 0 {
 		last := &(*b)[n-1]
-		if last.kind == kind && last.data.Group == k.Group && last.data.Incident == incident && last.data.Reason == reason {
+		if last.kind == kind && last.data.Group == k.Group && last.data.Incident == incident &&
+			last.data.Reason == reason {
 			last.data.Subscriptions = append(last.data.Subscriptions, k.Subscription)
 			return
 		}

@@ -21,7 +21,7 @@ func needs(workers int, subs ...string) func(*model.Workload) {
 }
 
 func needsConsumers(subs ...string) func(*model.Workload) {
-	return func(w *model.Workload) { w.MinWorkers, w.Subscriptions, w.Overrides.Shared = new(3), subs, new(true) }
+	return func(w *model.Workload) { w.MinWorkers, w.Subscriptions, w.Shared = new(3), subs, new(true) }
 }
 
 func goesDownAfter(wait time.Duration) func(*script) {
@@ -155,7 +155,7 @@ func TestIncidents_EachFailurePagesOnce(t *testing.T) {
 			x.runAll(7, ownWork)
 		}},
 		"a stuck worker is killed": {1, 3, 0, func(x *script) {
-			x.declare(func(w *model.Workload) { w.Overrides.StuckAfter = new(time.Minute) })
+			x.declare(func(w *model.Workload) { w.StuckAfter = new(time.Minute) })
 			x.runAll(2, ownWork)
 			x.change("w0", func(hb *model.Heartbeat) { hb.HasProgress, hb.HasInFlight, hb.InFlightCount = true, true, 1 })
 			time.Sleep(15 * time.Minute)

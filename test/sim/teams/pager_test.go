@@ -100,7 +100,8 @@ func (d *day) checkPages() {
 func (d *day) checkPagesOf(r *state.Incident, count int, pages []alert) {
 	isSilenced := func(m state.Message) bool { return m.Result == state.MessageSilenced }
 	hadAlarm := period{r.OpenedAt, r.CalmSince}
-	mayBeMissed := r.CalmSince.Sub(r.OpenedAt) < onTime || !d.isWell(hadAlarm) || slices.ContainsFunc(r.Messages, isSilenced)
+	mayBeMissed := r.CalmSince.Sub(r.OpenedAt) < onTime || !d.isWell(hadAlarm) ||
+		slices.ContainsFunc(r.Messages, isSilenced)
 	if count > 1 || count == 0 && !mayBeMissed {
 		d.t.Errorf("the incident from %s has paged %d times", d.clock(r.OpenedAt), count)
 	}

@@ -79,7 +79,7 @@ func (x *script) expectPage(says string) {
 }
 
 func sharesOrders(w *model.Workload) {
-	w.Subscriptions, w.Overrides.Shared = []string{"orders"}, new(true)
+	w.Subscriptions, w.Shared = []string{"orders"}, new(true)
 }
 
 // playConsumers begins with the worker w0 of v1, whose messages have succeeded.
