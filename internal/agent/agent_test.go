@@ -61,6 +61,7 @@ func TestReadReport_WhatTheServiceWouldRefuseIsRefusedHere(t *testing.T) {
 	}
 	for _, text := range []string{
 		`{"in_flight_count": -1}`, `{"progress": -1}`, `{"progress": "x"}`, `nonsense`, `{"subscriptions": ["\u0000"]}`,
+		`{"messages": {"failed": -1}}`,
 	} {
 		_, err := readReport([]byte(text))
 		require.Error(t, err, text)

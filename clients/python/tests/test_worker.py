@@ -18,6 +18,14 @@ def test_worker_leaves_no_thread_behind(service):
     eventually(lambda: not any(thread.name.startswith("coordsvc") for thread in threading.enumerate()))
 
 
+def test_worker_counts_its_messages(service):
+    service.call("/v1/workloads/default", {"subscriptions": [], "alert_after_seconds": 1}, "PUT")
+    with coordsvc.Worker(url=service.url, serves="invoices") as worker:
+        for failed in [False] + [True] * 10:
+            worker.count_message(failed=failed)
+        eventually(lambda: "10 of 11 messages" in str(service.call("/v1/incidents")))
+
+
 @pytest.mark.parametrize(
     ("ending", "intent"),
     [

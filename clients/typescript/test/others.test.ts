@@ -25,6 +25,15 @@ describe("Worker", () => {
     within(1900, began);
   });
 
+  test("counts its messages", async (t) => {
+    const service = await serve(t);
+    await service.call("/v1/workloads/default", { subscriptions: [], alert_after_seconds: 1 }, "PUT");
+    const worker = await Worker.start({ url: service.url, serves: "invoices", logger: recorder() });
+    t.after(() => worker.close());
+    for (let n = 0; n < 11; n++) worker.countMessage({ failed: n > 0 });
+    await eventually(async () => JSON.stringify(await service.call("/v1/incidents")).includes("10 of 11 messages"));
+  });
+
   test("causes no warning of a leak while many heartbeats are open", async (t) => {
     const service = await serve(t, "--heartbeat-timeout", "1s");
     const network = await service.network();
