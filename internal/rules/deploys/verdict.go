@@ -25,8 +25,8 @@ import (
 //	all work has lasted on its version, although idle old workers may stay   complete
 //	its version has no worker, and no crashed one is expected back           progressing  undone
 //	its version has yet to recover from a crash                              progressing  crashing
-//	its group has an alarm                                                   progressing  troubled
 //	its messages fail, but are not judged yet                                progressing  troubled
+//	its group has an alarm                                                   progressing  troubled
 //	nothing has moved or crashed for two minutes                             progressing  on hold
 //	otherwise                                                                progressing  well
 
@@ -137,10 +137,10 @@ func (j *rolloutJudge) verdict() model.Judgement {
 		is(model.OutlookCrashing, "has had a crash within the last minute", j.describeProgress())
 	case j.Number == 0:
 		is(model.OutlookWell, "is not complete yet", j.describeProgress())
-	case notify.HasAlarm(j.s, j.Group):
-		is(model.OutlookTroubled, "goes on, but the group needs attention", j.describeProgress())
 	case findFailingMessages(j.Rollout) != "":
 		is(model.OutlookTroubled, "has failing messages", "waiting for "+findFailingMessages(j.Rollout))
+	case notify.HasAlarm(j.s, j.Group):
+		is(model.OutlookTroubled, "goes on, but the group needs attention", j.describeProgress())
 	case !result.Active:
 		is(model.OutlookOnHold, "is on hold", j.describeProgress())
 		result.Parked = still >= parkedAfter

@@ -1,6 +1,7 @@
 package deploys
 
 import (
+	"fmt"
 	"math"
 	"time"
 
@@ -67,7 +68,7 @@ func failFor(d *state.Draft, r *state.Rollout, fault state.Fault) {
 func DescribeFault(r *state.Rollout) string {
 	switch r.Fault {
 	case state.FaultMessages:
-		return r.NewMessages.String() + " have failed on " + r.Version
+		return describeFailures(r) + " on " + r.Version
 	case state.FaultNoWork:
 		return "the workers of " + r.Version + " have taken no work"
 	}
@@ -82,7 +83,12 @@ func findFailingMessages(r *state.Rollout) string {
 	case r.OldMessages.AreFailing():
 		return "its messages to succeed; they fail on the old version too, so the cause may lie elsewhere"
 	}
-	return "its messages to succeed, because " + r.NewMessages.String() + " have failed"
+	return "its messages to succeed, because " + describeFailures(r)
+}
+
+// describeFailures gives a share, because the stored counts are only a sample.
+func describeFailures(r *state.Rollout) string {
+	return fmt.Sprintf("%.0f%% of the recent messages have failed", 100*r.NewMessages.FailedShare())
 }
 
 // IdleSince returns since when a rollout's version has had workers, if none of them has ever had work. Otherwise it

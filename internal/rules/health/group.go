@@ -130,10 +130,11 @@ func describeChanges(s *state.State, now time.Time, group string) (changes []str
 	missing := s.Placements.Select(group, state.Missing)
 	for _, x := range missing.From("") {
 		if first := OfPlacement(s, now, x); first.State != Stopping || first.StopsLate {
-			return append(
-				changes,
-				countWithVerb(missing.Len, "subscription")+" "+model.WordWithoutWorker+": "+first.Cause,
-			)
+			word := model.WordWithoutWorker
+			if first.Obstacle == "failing" && missing.Len == 1 {
+				word = first.State.DisplayName()
+			}
+			return append(changes, countWithVerb(missing.Len, "subscription")+" "+word+": "+first.Cause)
 		}
 		return append(changes, countWithVerb(missing.Len, "subscription")+" "+model.WordHandingOver)
 	}

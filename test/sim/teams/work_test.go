@@ -165,7 +165,7 @@ func TestMessages_JudgeAVersion(t *testing.T) {
 		"the database fails while an old worker still runs": func(x *script) {
 			x.run("new", "v2", "orders")
 			x.consume(5*time.Minute, allFail, "w0", "new")
-			x.expectVerdict("v2", model.VerdictProgressing, "")
+			x.expectVerdict("v2", model.VerdictProgressing, "they fail on the old version too")
 			x.stop("w0")
 			x.consume(5*time.Minute, allFail, "new")
 			x.expectVerdict("v2", model.VerdictProgressing, "they fail on the old version too")
