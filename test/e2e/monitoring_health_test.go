@@ -45,8 +45,8 @@ func troubles() map[string]trouble {
 	}
 	return map[string]trouble{
 		"all works":     {each(forEver), "fine", "2 subscriptions are running", "served", "", false},
-		"a failing one": {each(onlyS(fatal)), "degraded", unserved, "failing", reported, true},
-		"an outage":     {each(fatal), "down", "2 subscriptions are without a worker", "failing", reported, true},
+		"a failing one": {each(onlyS(fatal)), "degraded", "1 subscription is failing", "failing", reported, true},
+		"an outage":     {each(fatal), "down", "2 subscriptions are failing", "failing", reported, true},
 		"no worker": {
 			func(t *testing.T, s *service) { t.Helper(); wrap(t, s.url, "a", forEver, "--each", "u") },
 			"degraded", unserved, "waiting", "no healthy worker offers this work", true,

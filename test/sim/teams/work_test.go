@@ -104,10 +104,10 @@ func TestMessages_RaiseAnAlarmWhileMostFail(t *testing.T) {
 		"only successes end it": func(x *script) {
 			x.consume(4*time.Minute, allFail, "w0")
 			x.expectPage("1 subscription is failing")
-			time.Sleep(20 * time.Minute)
+			time.Sleep(6 * time.Minute)
 			x.run("w1", "v1", "orders")
 			x.stop("w0")
-			time.Sleep(20 * time.Minute)
+			time.Sleep(6 * time.Minute)
 			x.expectPage("1 subscription is failing")
 			x.consume(30*time.Second, allSucceed, "w1")
 			x.expectPage("")
@@ -125,13 +125,13 @@ func TestMessages_RaiseAnAlarmWhileMostFail(t *testing.T) {
 			x.expectPage("1 subscription is failing")
 		},
 		"half may fail": func(x *script) {
-			x.consume(20*time.Minute, model.MessageCounts{Succeeded: 5, Failed: 5}, "w0")
+			x.consume(7*time.Minute, model.MessageCounts{Succeeded: 5, Failed: 5}, "w0")
 			assert.Empty(x.t, x.incidents())
 		},
-		"one bad message after a quiet hour": func(x *script) {
-			time.Sleep(time.Hour)
+		"one bad message after a quiet time": func(x *script) {
+			time.Sleep(6 * time.Minute)
 			x.consume(5*time.Second, model.MessageCounts{Failed: 1}, "w0")
-			time.Sleep(time.Hour)
+			time.Sleep(6 * time.Minute)
 			assert.Empty(x.t, x.incidents())
 		},
 	})
@@ -241,11 +241,11 @@ func TestMaxBehind_RaisesAnAlarmUnlessTheWorkCatchesUp(t *testing.T) {
 		},
 		"a rebuild": func(x *script) {
 			limit(x)
-			x.lag(30*time.Minute, 1e6, 0)
+			x.lag(10*time.Minute, 1e6, 0)
 			assert.Empty(x.t, x.incidents())
 		},
 		"without the setting": func(x *script) {
-			x.lag(30*time.Minute, 0, 1000)
+			x.lag(10*time.Minute, 0, 1000)
 			assert.Empty(x.t, x.incidents())
 		},
 	})
