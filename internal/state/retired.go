@@ -10,6 +10,8 @@ func RetiredFields(family string) []string {
 		return []string{"first_failing", "bad_runs.convicts", "bad_runs.redeemed", "bad_runs.position"}
 	case "delivery":
 		return []string{"degraded", "escalated", "first_told_at", "topic.alarm", "topic.group", "topic.later"}
+	case "due":
+		return []string{"topics.alarm", "topics.group"}
 	case "peer":
 		return []string{"outages_ns"}
 	case extensionPrefix + "job":

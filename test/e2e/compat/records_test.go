@@ -217,7 +217,7 @@ func TestCompatRecordsKeepEveryFieldAndItsType(t *testing.T) {
 
 // isRetired takes a line such as "secret/placement.bad_runs[].position int".
 func isRetired(field string) bool {
-	field, _, _ = strings.Cut(strings.ReplaceAll(field, "[]", ""), " ")
+	field, _, _ = strings.Cut(strings.NewReplacer("[]", "", "{}", "").Replace(field), " ")
 	family, path, _ := strings.Cut(field, ".")
 	return slices.Contains(state.RetiredFields(family), strings.Replace(path, "losses.", "bad_runs.", 1))
 }

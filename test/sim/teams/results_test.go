@@ -84,6 +84,7 @@ func (d *day) playBadResults() {
 			return err == nil && report.Verdict == model.VerdictFailing
 		})
 		d.results.failsOn.Store(nil)
+		d.tidyUp()
 	}
 	d.logf("--- all messages fail")
 	d.results.allFail.Store(true)
