@@ -144,7 +144,8 @@ func (x *OpenAlarms) replace(old, written any) {
 }
 
 func (a *OpenAlarm) incidentKey() string {
-	return Name(a.Incident, string(a.Kind), flags(a.Subscription == ""), descending(a.RaisedIn), a.Subscription, a.Subject)
+	return Name(a.Incident, string(a.Kind), flags(a.Subscription == ""), descending(a.RaisedIn),
+		a.Subscription, a.Subject)
 }
 
 func (a *OpenAlarm) subscriptionKey(sub string) string {

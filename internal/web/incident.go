@@ -48,7 +48,8 @@ func (p *screen) incidentFacts(r *query.Incident) []views.Fact {
 	}
 	link := func(sub string) node { return p.subscriptionLink(r.Group, sub) }
 	return []views.Fact{
-		fact("Began", p.clock(r.StoppedAt)), fact("First alarm", p.clock(r.OpenedAt)), fact("Ended", p.clock(r.EndedAt)),
+		fact("Began", p.clock(r.StoppedAt)), fact("First alarm", p.clock(r.OpenedAt)),
+		fact("Ended", p.clock(r.EndedAt)),
 		fact("Deploy before it", p.deployLink(r)), fact("ID", name(r.ID)),
 		fact("First cause", when(!r.IsOpen(), span("long", cause))), fact("First error", span("long", name(r.Error))),
 		fact("Other incidents",
@@ -125,7 +126,8 @@ func (p *screen) deployMoments(r *query.Incident) (moments []moment) {
 			moments = append(moments, moment{one.Start(), nodeOf("A deploy began"), link})
 			if one.End != "" {
 				moments = append(moments, moment{
-					model.Later(one.EndedAt, one.MovedAt), nodeOf(pick(one.RolledBack, "Rolled back", "The deploy ended")),
+					model.Later(one.EndedAt, one.MovedAt),
+					nodeOf(pick(one.RolledBack, "Rolled back", "The deploy ended")),
 					all(link, sentence(one.Phrase), subline(sentence(one.Detail))),
 				})
 			}
@@ -173,7 +175,8 @@ func (p *screen) messageMoments(r *query.Incident) []moment {
 		}[m.Kind]
 		if m.Result == state.MessageFailed {
 			return moment{
-				m.At, coloured(toneAttention, "Message failed"), all(textf("{} did not get {}.", receiver, about), repeats),
+				m.At, coloured(toneAttention, "Message failed"),
+				all(textf("{} did not get {}.", receiver, about), repeats),
 			}
 		}
 		return moment{m.At, nodeOf("Message sent"), all(textf("{} got {}.", receiver, about), repeats)}
@@ -193,7 +196,8 @@ func (p *screen) operatorMoments(r *query.Incident) (moments []moment, unlisted 
 	ack := r.Acknowledgement
 	for _, record := range slices.Backward(list.Items) {
 		isAck := record.Changes[0].Kind == "incident"
-		if record.Group != r.Group || isAck && (record.Changes[0].Name != r.ID || ack != nil && record.At.Equal(ack.At)) {
+		if record.Group != r.Group ||
+			isAck && (record.Changes[0].Name != r.ID || ack != nil && record.At.Equal(ack.At)) {
 			continue
 		}
 		changes := record.Changes[:min(len(record.Changes), namesShown)]

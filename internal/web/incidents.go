@@ -38,7 +38,8 @@ func incidentTitle(r *query.Incident) node {
 }
 
 func (p *screen) incidentCell(r *query.Incident) node {
-	return all(p.linkTo(p.incidentView(r.ID), incidentTitle(r)), subline(cmp.Or(groupName(r.Group), nodeOf("coordsvc"))))
+	return all(p.linkTo(p.incidentView(r.ID), incidentTitle(r)),
+		subline(cmp.Or(groupName(r.Group), nodeOf("coordsvc"))))
 }
 
 // onIt says who has acknowledged an incident, or returns nil.
@@ -59,7 +60,8 @@ func (p *screen) acknowledgeLink(r *query.Incident) []views.Link {
 }
 
 func (p *screen) openIncidents() *panel {
-	list, err := p.Reader.Incidents(query.IncidentQuery{Page: p.page(incidentsPerPage), Group: p.group(), Open: new(true)})
+	list, err := p.Reader.Incidents(
+		query.IncidentQuery{Page: p.page(incidentsPerPage), Group: p.group(), Open: new(true)})
 	p.failed(err)
 	layout := []views.Column{
 		{Name: "Incident", Width: views.WidthFate},
@@ -80,7 +82,9 @@ func currentProblems(r *query.Incident) node {
 		return nodeOf("Its alarms have ended, but other work has stopped, and has not returned yet.")
 	}
 	first := &r.Problems[0]
-	others := each(r.Problems[1:], func(t health.Problem) node { return subline(textf("Also, {}.", sentence(t.String()))) })
+	others := each(r.Problems[1:], func(t health.Problem) node {
+		return subline(textf("Also, {}.", sentence(t.String())))
+	})
 	return all(sentence(first.Cause), join("", others), subline(withCommands(first.Advice)))
 }
 
@@ -113,7 +117,8 @@ func (p *screen) incidentTable(id, title string, list model.List[query.Incident]
 
 // rolloutIncidents lists the incidents that opened during a rollout, or in the hour after it.
 func (p *screen) rolloutIncidents(r *query.RolloutRecord) node {
-	list, err := p.Reader.Incidents(query.IncidentQuery{Page: p.page(incidentsPerPage), Group: r.Group, Rollout: r.Number})
+	list, err := p.Reader.Incidents(
+		query.IncidentQuery{Page: p.page(incidentsPerPage), Group: r.Group, Rollout: r.Number})
 	p.failed(err)
 	return when(list.Total > 0, p.incidentTable("incidents", "Incidents during or after this rollout", list))
 }
@@ -147,7 +152,9 @@ func (f *form) askAcknowledge() (*confirmation, error) {
 	}
 	q := newConfirmation("Acknowledge", textf("Acknowledge this incident?"))
 	q.Group = r.Group
-	q.Facts = []views.Fact{fact("Incident", span("long", incidentTitle(&r))), fact("Acknowledged", span("long", onIt(&r)))}
+	q.Facts = []views.Fact{
+		fact("Incident", span("long", incidentTitle(&r))), fact("Acknowledged", span("long", onIt(&r))),
+	}
 	q.Effects = nodes("The chats are told that you are on it, PagerDuty's alert is acknowledged, and the reminders stop.",
 		"The incident stays open, and a new incident pages again.")
 	q.Fields = []views.Field{{Name: paramReason, Label: "Note", Hint: "Optional; what you are doing.", Max: "1024"}}

@@ -26,7 +26,8 @@ func (p *screen) reliability(group string) node {
 	}
 	t := tableExcerpt(p, "reliability", "Reliability", layout, listOf(reports, len(reports)), p.reliabilityRow)
 	t.Count = ""
-	t.Form = block("days", views.DrawTrack(dayStrip(whole.Days)), block("axis", span("", "90 days ago"), span("", "today")))
+	t.Form = block("days", views.DrawTrack(dayStrip(whole.Days)),
+		block("axis", span("", "90 days ago"), span("", "today")))
 	return t
 }
 

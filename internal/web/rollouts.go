@@ -111,8 +111,8 @@ func failedShares(r *query.RolloutRecord) node {
 	share := func(c model.MessageCounts, version string) node {
 		return when(c.Total() > 0, textf("{}% on {}", int(math.Round(100*c.FailedShare())), version))
 	}
-	return textf("failed messages: {}",
-		join(", ", nodes(share(r.NewMessages, r.Version), share(r.OldMessages, cmp.Or(strings.Join(r.From, ", "), "the old version")))))
+	old := cmp.Or(strings.Join(r.From, ", "), "the old version")
+	return textf("failed messages: {}", join(", ", nodes(share(r.NewMessages, r.Version), share(r.OldMessages, old))))
 }
 
 // rolloutDuration formats one of a rollout's durations, with a question mark if its figures are uncertain.

@@ -46,8 +46,8 @@ type alarmState struct {
 	otherProblems []health.Problem
 	// delivery is the queued message.
 	delivery *state.Delivery
-	// lastSentCount is the share's total in the last message, or 0. wasDown is true if a message has said that the group
-	// is down.
+	// lastSentCount is the share's total in the last message, or 0. wasDown is true if a message has said that the
+	// group is down.
 	lastSentCount int
 	wasDown       bool
 	// lastSentRank is the Rank of the most urgent kind in the last message.
@@ -123,8 +123,8 @@ func (a *alarmState) hasGoneDown() bool {
 	return !a.wasDown && a.isDown() && a.share.Total > a.lastSentCount
 }
 
-// isMoreUrgent reports whether the share has gained a more urgent kind of alarm. Outages and missing workers are equally
-// urgent, because they mostly count the same failure.
+// isMoreUrgent reports whether the share has gained a more urgent kind of alarm. Outages and missing workers are
+// equally urgent, because they mostly count the same failure.
 func (a *alarmState) isMoreUrgent() bool {
 	return max(a.Rank, model.EventSubscriptionUnderstaffed.Alarm().Rank) < a.lastSentRank
 }

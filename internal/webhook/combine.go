@@ -159,7 +159,8 @@ func (a *alarmState) shortLine() string {
 	const longest = 2 * maxMessageName
 	name, level := clipName(a.group), a.health.Level
 	if a.hasEnded() {
-		return fmt.Sprintf("%s is %s: %s. The incident lasted %s.", name, level, clip(a.health.Reason, longest), a.lasted())
+		return fmt.Sprintf("%s is %s: %s. The incident lasted %s.",
+			name, level, clip(a.health.Reason, longest), a.lasted())
 	}
 	return fmt.Sprintf("%s is %s: %s.", name, level, clip(a.problem.String(), longest))
 }

@@ -83,7 +83,9 @@ func (a *alarmState) endLines() []string {
 	if a.IsAboutService() {
 		return []string{headline}
 	}
-	return []string{headline, fmt.Sprintf("The group is %s: %s.", a.health.Level, clip(a.health.Reason, maxMessageDetail))}
+	return []string{
+		headline, fmt.Sprintf("The group is %s: %s.", a.health.Level, clip(a.health.Reason, maxMessageDetail)),
+	}
 }
 
 // acknowledgementLine says who is working on the incident, or returns "".

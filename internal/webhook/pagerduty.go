@@ -10,8 +10,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// pagerDuty encodes a message as events for PagerDuty's Events API v2. An incident has one alert, so that it pages once.
-// The events reflect the current state, so a late retry does not reopen the alert.
+// pagerDuty encodes a message as events for PagerDuty's Events API v2. An incident has one alert, so that it pages
+// once. The events reflect the current state, so a late retry does not reopen the alert.
 func pagerDuty(w *state.Webhook, m *message) (events []any) {
 	e := m.event
 	alarm := m.alarm

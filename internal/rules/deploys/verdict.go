@@ -189,8 +189,8 @@ func (j *rolloutJudge) stableFor() time.Duration { return j.s.Workloads.Of(j.Gro
 
 // isRolledBack reports whether other versions have taken over all work for good. A worker that has failed may only be
 // waiting for its restart. So after a failure, that takes a worker that has begun during the rollout and has had the
-// work for a minute, or the longest wait for a restart. A shorter stable_for counts too, because the rollback's own gate
-// passes then.
+// work for a minute, or the longest wait for a restart. A shorter stable_for counts too, because the rollback's own
+// gate passes then.
 func (j *rolloutJudge) isRolledBack() bool {
 	if !j.isWithdrawn() {
 		return false

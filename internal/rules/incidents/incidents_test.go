@@ -174,7 +174,9 @@ func TestUpdateTotals_CountsEachSizeForItsOwnTime(t *testing.T) {
 func TestCountOutage_CountsEachCauseForItsOwnTime(t *testing.T) {
 	t.Parallel()
 	n := newNight("a")
-	stopping := &state.Outage{Group: "g", Subscription: "a", Cause: state.KeepsStopping, Since: n.Now, Down: time.Minute}
+	stopping := &state.Outage{
+		Group: "g", Subscription: "a", Cause: state.KeepsStopping, Since: n.Now, Down: time.Minute,
+	}
 	n.pass(30 * time.Minute)
 	down := &state.Outage{Group: "g", Subscription: "a", Cause: state.NoWorker, Since: stopping.Since}
 	CountOutage(n.Draft, stopping, down)
@@ -191,8 +193,9 @@ func TestCountOutage_LeavesOutWhatAnEarlierIncidentHasHad(t *testing.T) {
 	}
 	n.pass(5 * time.Minute)
 	n.PutIncident(&state.Incident{
-		ID: "first", Group: "g", Kinds: []model.EventType{model.EventSubscriptionOrphaned}, Subscriptions: []string{"a"},
-		StoppedAt: loop.Since, CalmSince: n.Now, EndedAt: n.Now,
+		ID: "first", Group: "g", Kinds: []model.EventType{model.EventSubscriptionOrphaned},
+		Subscriptions: []string{"a"},
+		StoppedAt:     loop.Since, CalmSince: n.Now, EndedAt: n.Now,
 	})
 	n.pass(time.Minute)
 	CountOutage(n.Draft, nil, loop)

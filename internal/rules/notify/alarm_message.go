@@ -24,8 +24,8 @@ func AlarmKeyOf(w *state.Webhook, e *model.Event) state.AlarmKey {
 }
 
 // mergeIntoQueuedMessage reports whether a message about the incident is already queued, so that no new one is needed.
-// If that message has been failing, its retry schedule is reset, as it would be for a new message. It also stops being a
-// catch-up message, which could wait for a silence that does not cover the new event.
+// If that message has been failing, its retry schedule is reset, as it would be for a new message. It also stops
+// being a catch-up message, which could wait for a silence that does not cover the new event.
 func mergeIntoQueuedMessage(d *state.Draft, webhook string, alarmKey state.AlarmKey) (joined bool) {
 	if alarmKey.IsZero() {
 		return false

@@ -99,8 +99,8 @@ func (a *Alarm) namesOf(s *state.State, group string, open *state.OpenAlarm) (na
 	return names
 }
 
-// eventFor returns a substitute for the event of the share's most urgent alarm that no silence covers. If it finds none,
-// it returns one that is covered, so that the message waits for that silence.
+// eventFor returns a substitute for the event of the share's most urgent alarm that no silence covers. If it finds
+// none, it returns one that is covered, so that the message waits for that silence.
 func (v *Share) eventFor(d *state.Draft) (e model.Event) {
 	for _, kind := range v.Kinds {
 		read := 0

@@ -157,7 +157,9 @@ func TestIncidents_EachFailurePagesOnce(t *testing.T) {
 		"a stuck worker is killed": {1, 3, 0, func(x *script) {
 			x.declare(func(w *model.Workload) { w.StuckAfter = new(time.Minute) })
 			x.runAll(2, ownWork)
-			x.change("w0", func(hb *model.Heartbeat) { hb.HasProgress, hb.HasInFlight, hb.InFlightCount = true, true, 1 })
+			x.change("w0", func(hb *model.Heartbeat) {
+				hb.HasProgress, hb.HasInFlight, hb.InFlightCount = true, true, 1
+			})
 			time.Sleep(15 * time.Minute)
 			x.kill(10*time.Minute, "w0")
 			x.runAll(2, ownWork)

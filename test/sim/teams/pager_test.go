@@ -83,7 +83,8 @@ func (d *day) checkPages() {
 			continue
 		}
 		if a.from.Sub(pages[i-1].from) < incidents.DownWithin-onTime && d.isWell(period{pages[i-1].from, a.from}) {
-			d.t.Errorf("the page at %s follows that at %s, which is still open", d.clock(a.from), d.clock(pages[i-1].from))
+			d.t.Errorf("the page at %s follows that at %s, which is still open",
+				d.clock(a.from), d.clock(pages[i-1].from))
 		}
 	}
 	for _, r := range leader.View().Incidents.All() {
