@@ -35,11 +35,7 @@ public final class Reporter implements AutoCloseable {
   void endRun(boolean failed) {
     // The result of a very short run must not overtake its first heartbeat.
     member.first.completeOnTimeout(null, 1, TimeUnit.SECONDS).join();
-    if (failed) {
-      fail();
-    } else {
-      close();
-    }
+    end(failed);
   }
 
   /** Returns the id under which the dashboard shows this program. */
@@ -102,9 +98,7 @@ public final class Reporter implements AutoCloseable {
 
   /** Reports that the work has failed, and is like {@link #close} otherwise. */
   public void fail() {
-    member.loop.post(member.departure::beginAtEnd);
-    member.loop.post(member.departure::blameFailure);
-    close();
+    end(true);
   }
 
   /**
@@ -113,8 +107,19 @@ public final class Reporter implements AutoCloseable {
    */
   @Override
   public void close() {
-    member.loop.post(member.departure::beginAtEnd);
-    member.loop.post(() -> work.finished = true);
+    end(false);
+  }
+
+  /** Posts one task, because the loop would announce an orderly drain between two. */
+  private void end(boolean failed) {
+    member.loop.post(
+        () -> {
+          member.departure.beginAtEnd();
+          if (failed) {
+            member.departure.blameFailure();
+          }
+          work.finished = true;
+        });
     member.left.join();
   }
 

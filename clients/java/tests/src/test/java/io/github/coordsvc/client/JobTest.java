@@ -17,8 +17,9 @@ class JobTest {
 
   private final Coordsvc group = SERVICE.newGroup();
 
-  private String health() throws IOException, InterruptedException {
-    return SERVICE.call("GET", "/v1/groups/" + group.group, "");
+  private void assertHealthSays(String text) throws IOException, InterruptedException {
+    String health = SERVICE.call("GET", "/v1/groups/" + group.group, "");
+    assertTrue(health.contains(text), health);
   }
 
   private static void fillDisk() throws IOException {
@@ -29,9 +30,9 @@ class JobTest {
   void succeedsOnlyIfItsWorkDoes() throws Exception {
     Job backup = group.job("backup", HOURLY);
     assertThrows(IOException.class, () -> backup.run(JobTest::fillDisk));
-    assertTrue(health().contains("is in trouble"));
+    assertHealthSays("is in trouble");
     backup.run(() -> {});
-    assertTrue(health().contains("is idle until the next run"));
+    assertHealthSays("is idle until the next run");
   }
 
   @Test
