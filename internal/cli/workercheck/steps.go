@@ -39,8 +39,9 @@ func (s *scene) beginWork(ctx context.Context) (sub string, periodic bool, err e
 	if sub, err = s.awaitPhase(ctx, s.first.Group, "", "serving", startWithin); err != nil {
 		return "", false, fmt.Errorf("it serves nothing: %w", err)
 	}
-	served := time.Now()
-	if _, err := s.awaitMessage(ctx, served, Timeout, isBeat); err != nil {
+	// The packages gather their first saves for a moment, so a heartbeat may overtake those.
+	_ = s.poll(ctx, 2*time.Second, func() bool { return s.reported(time.Time{}, sub, anyReport) != nil })
+	if _, err := s.awaitMessage(ctx, time.Now(), Timeout, isBeat); err != nil {
 		return "", false, fmt.Errorf("no heartbeat arrived: %w", err)
 	}
 	_, periodic = s.find(time.Time{}, func(m *message) bool { return m.saveOf(sub).StepAge != nil })
