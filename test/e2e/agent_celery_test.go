@@ -150,7 +150,7 @@ func TestGunicornAnswersASlowRequestAcrossAReloadUnderTheAgent(t *testing.T) {
 	}.compare(t, watching)
 }
 
-func TestTheGateBlamesACeleryVersionOnlyIfItsTasksAloneRaise(t *testing.T) {
+func TestAwaitRolloutUndoesACeleryVersionOnlyIfItsTasksAloneRaise(t *testing.T) {
 	t.Parallel()
 	const app = `import os, threading, time
 from celery import signals
@@ -179,7 +179,8 @@ signals.worker_ready.connect(lambda **_: threading.Thread(target=produce, daemon
 		wrap(t, s.url, version, script, "--label", "version="+version)
 	}
 	wait := func(version, limit string) operated {
-		return operate(t, s.url, "workload", "wait", "default", "--version", version, "--wait-timeout", limit)
+		realCommand := fmt.Sprintf(`coordsvc() { %q "$@" --server %q; }`, command(t.Context()).Path, s.url)
+		return awaitRollout(t, version, realCommand, "default", "--wait-timeout", limit)
 	}
 	deploy("old")
 	require.Zero(t, wait("old", "1m").code)
@@ -190,10 +191,12 @@ signals.worker_ready.connect(lambda **_: threading.Thread(target=produce, daemon
 	eventually(t, "the subscription is failing", func() bool { return len(s.events("subscription.stalled")) > 0 })
 	good := wait("good", "10s")
 	assert.Equal(t, 5, good.code, good.err)
+	assert.NotContains(t, good.out, "undone")
 
 	require.NoError(t, os.Remove(outage))
 	deploy("bad")
 	bad := wait("bad", "2m")
 	assert.Equal(t, 6, bad.code, bad.err)
 	assert.Contains(t, bad.err, "messages have failed on bad")
+	assert.Contains(t, bad.out, "undone")
 }

@@ -120,6 +120,20 @@ async def test_run_projections_reads_up_to_what_an_open_transaction_hides(servic
     await asyncio.gather(early.close(), batch.close())
 
 
+async def test_the_manuals_statement_skips_an_event(service, database, python):
+    await database.append()
+    worker = python(PACKAGE / "tests/eventsource_py/projector.py", database.url, "a")
+    await database.check_each_event_once(NAMES)
+    worker.kill()
+    await database.append(2)
+    page = (ROOT / "docs/integrate/eventsource.md").read_text()
+    (statement,) = re.findall(r"-- PostgreSQL\n(.*?)```", page, re.S)
+    await database.connection.execute(statement.replace("1047", "2").replace("invoices", "p0"))
+    python(PACKAGE / "tests/eventsource_py/projector.py", database.url, "a")
+    await database.until("count(*) = 1 FROM rows WHERE name = 'p0' AND n = 2")
+    assert await database.connection.fetchval("SELECT array_agg(n ORDER BY n) FROM rows WHERE name = 'p0'") == [0, 2]
+
+
 # The guide's SQL in a worker of its own. Like the projections, it handles each event in one transaction.
 GUIDE = """
     import asyncio, os, signal, sys, time
