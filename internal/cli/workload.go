@@ -2,6 +2,7 @@ package cli
 
 import (
 	"fmt"
+	"maps"
 	"net/http"
 	"net/url"
 	"slices"
@@ -15,7 +16,6 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/model/ranges"
 	"github.com/coordsvc/coordsvc/internal/model/wire"
-	"github.com/coordsvc/coordsvc/internal/rules/health"
 )
 
 func workloadPath(group string) string { return "/v1/workloads/" + url.PathEscape(group) }
@@ -84,32 +84,18 @@ func workloadShowCommand(s *streams) *cobra.Command {
 	return cmd
 }
 
+// heading counts a group's subscriptions by the words of their rows, and gives the group's health.
 func heading(w *rest.Workload, all []decoded[rest.Placement]) string {
-	troubledJobs := 0
+	byWord := map[string]int{}
 	for i := range all {
-		if p := &all[i].value; wire.Value(p.Job).Trouble != nil && len(p.ServedBy) == 0 {
-			troubledJobs++
-		}
+		byWord[stateWord(&all[i].value)]++
+	}
+	counts := []string{fmt.Sprintf("%d of %d %s", byWord[model.WordRunning], len(all), model.WordRunning)}
+	delete(byWord, model.WordRunning)
+	for _, word := range slices.Sorted(maps.Keys(byWord)) {
+		counts = append(counts, fmt.Sprintf("%d %s", byWord[word], word))
 	}
 	h := wire.Value(w.Health)
-	t := wire.Value(h.Tally)
-	counts := []string{fmt.Sprintf("%d of %d %s", runningCount(&h), h.Total, model.WordRunning)}
-	for _, part := range []struct {
-		count int
-		word  string
-	}{
-		{t.HandingOver, model.WordHandingOver},
-		{t.WithoutWorker + t.Unserved - troubledJobs, model.WordWithoutWorker},
-		{troubledJobs, "in trouble"},
-		{t.CrashLooping, model.WordCrashLoop},
-		{t.Stalled, string(health.Stalled)},
-		{wire.Value(t.Idle), string(health.Idle)},
-		{t.Paused, string(health.Paused)},
-	} {
-		if part.count > 0 {
-			counts = append(counts, fmt.Sprintf("%d %s", part.count, part.word))
-		}
-	}
 	return fmt.Sprintf("%s: %s\n%s: %s\n", w.Group, strings.Join(counts, ", "), h.State, printable(h.Reason))
 }
 

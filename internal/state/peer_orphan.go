@@ -92,6 +92,15 @@ func (o OrphanRef) StoppedAt() time.Time {
 	return stopped
 }
 
+// SilentSince returns when the orphan's former owner was last heard, if it has left the work by falling silent. That is
+// before StoppedAt by the timeout. Otherwise it returns zero.
+func (o OrphanRef) SilentSince() time.Time {
+	if p := o.Peer; p != nil && (p.TimedOut() || p.Vanished()) && !o.Dropped && !p.LastSeen.IsZero() {
+		return cmp.Or(p.SilentSince, p.LastSeen)
+	}
+	return time.Time{}
+}
+
 // IsClaimed reports whether an unresolved orphan has an active claim.
 func (s *State) IsClaimed(o OrphanRef) bool {
 	return o.State != model.OrphanResolved && s.Claims.Get(Name(o.Group, o.Subscription)).Active()

@@ -30,6 +30,8 @@ const (
 	ownedWeight  = "owned weight"
 	// changingOwner counts the subscriptions of which changesOwner is true.
 	changingOwner = "changing owner"
+	// keepsFailing counts those of which isDownFromFailures is true.
+	keepsFailing = "keeps failing"
 	// openRuns counts the running subscriptions. With a version as a further key part, it counts those on that version.
 	// Peers has the same counters.
 	openRuns = "open runs"
@@ -94,6 +96,9 @@ func newPlacements() Placements {
 		} else if x.changesOwner() {
 			keys.Count(1, x.Group, changingOwner)
 			keys.Count(1, "", changingOwner)
+		} else if x.isDownFromFailures() {
+			keys.Count(1, x.Group, keepsFailing)
+			keys.Count(1, "", keepsFailing)
 		}
 		keys.Count(x.Weight(), x.Group, weight)
 		if x.Owned() {

@@ -14,7 +14,7 @@ type Segments struct {
 	// HandingOver has the subscriptions of draining workers, and the placed ones that are stopping or starting.
 	HandingOver   int32 `json:"handing_over,omitempty"`
 	WithoutWorker int32 `json:"without_worker,omitempty"`
-	// Faulty subscriptions have a worker, but are stalled or in a crash loop.
+	// Faulty subscriptions lack no worker, but are failing, stalled or in a crash loop.
 	Faulty int32 `json:"faulty,omitempty"`
 }
 
@@ -41,6 +41,7 @@ func (g Segments) Down() int32 { return g.WithoutWorker + g.Faulty }
 func (s *State) Segments(group string, r *Rollout) Segments {
 	t := s.Tally(group)
 	moving := s.Placements.Counter(s.Placements.conditionCounts, group, changingOwner)
+	failing := s.Placements.Counter(s.Placements.conditionCounts, group, keepsFailing)
 	running := t[RowRunning]
 	var onNew int
 	var roundedOff float64
@@ -56,7 +57,7 @@ func (s *State) Segments(group string, r *Rollout) Segments {
 	}
 	return Segments{
 		New: count32(onNew), Old: count32(running - onNew), HandingOver: count32(t[RowHandingOver] + moving),
-		WithoutWorker: count32(t.Missing() - moving), Faulty: count32(t[RowStalled] + t[RowCrashLoop]),
+		WithoutWorker: count32(t.Missing() - moving - failing), Faulty: count32(t[RowStalled] + t[RowCrashLoop] + failing),
 		RoundedOff: int32(roundedOff),
 	}
 }
@@ -64,10 +65,15 @@ func (s *State) Segments(group string, r *Rollout) Segments {
 // changesOwner reports whether a Missing subscription is stopping or starting without a failure.
 func (x *Placement) changesOwner() bool { return x.Owned() && x.Condition() == Missing && !x.Failing() }
 
-// LacksWorker reports whether no worker runs the subscription, and it is not in the middle of a handover either.
+// isDownFromFailures reports whether a placed subscription is down because its runs keep failing. x may be nil.
+func (x *Placement) isDownFromFailures() bool {
+	return x != nil && !x.Retired && (x.Condition() == Missing || x.Condition() == Unserved) && x.Failing()
+}
+
+// LacksWorker reports whether no worker runs the subscription, for another reason than a handover or its own failures.
 func (s *State) LacksWorker(group, sub string) bool {
-	row := s.Row(group, sub)
-	return (row == RowWithoutWorker || row == RowUnserved) && !s.Placements.LookUp(group, sub).changesOwner()
+	row, x := s.Row(group, sub), s.Placements.LookUp(group, sub)
+	return (row == RowWithoutWorker || row == RowUnserved) && !x.changesOwner() && !x.isDownFromFailures()
 }
 
 func count32(n int) int32 { return int32(min(max(n, 0), math.MaxInt32)) }

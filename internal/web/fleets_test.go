@@ -221,7 +221,7 @@ func TestGroupPage_FollowsABadVersionUntilItIsRolledBack(t *testing.T) {
 		f.start("default", "bad", "2", "a-1", "a-2")
 		f.live(time.Second)
 		assert.Regexp(t, "Needs attention .* 2 subscriptions In a crash loop .* 1 → 2 is failing 2 has crashed 4 times [^·]*· started [^·]*· no gap details "+
-			"0 on 2 2 stalled or in a crash loop 0 without a worker 0 handing over 6 on 1", f.reads(page))
+			"0 on 2 2 failing or stalled 0 without a worker 0 handing over 6 on 1", f.reads(page))
 		f.leave("bad", 0)
 		f.start("default", "a", "1", "a-1", "a-2")
 		f.live(20 * time.Second)

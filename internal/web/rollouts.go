@@ -56,7 +56,7 @@ func (p *screen) progress(b *query.Board) node {
 		Form: block("progress", segmentBar(parts), segmentLegend(parts, b.Health.Tally[state.RowPaused])),
 	}}
 	// A rollout that has ended must not hide that work has stopped since.
-	if b.Current() != nil || b.Rollout != nil && b.Segments.WithoutWorker+b.Segments.HandingOver == 0 {
+	if b.Current() != nil || b.Rollout != nil && b.Segments.Down()+b.Segments.HandingOver == 0 {
 		t.Title = p.rolloutSentence(b.Rollout, &b.Progress)
 		t.links(p.to("details", p.rolloutView(b.Rollout)))
 	}
@@ -75,8 +75,7 @@ func (p *screen) withoutRollout(b *query.Board) node {
 func worstSegment(g state.Segments) node {
 	return cmp.Or(
 		plural(int(g.WithoutWorker), "1 subscription is without a worker", "{} subscriptions are without a worker"),
-		plural(int(g.Faulty), "1 subscription is stalled or in a crash loop",
-			"{} subscriptions are stalled or in a crash loop"),
+		plural(int(g.Faulty), "1 subscription is failing or stalled", "{} subscriptions are failing or stalled"),
 		plural(int(g.HandingOver), "1 subscription is handing over", "{} subscriptions are handing over"),
 		plural(int(g.Total()), "1 subscription is running", "{} subscriptions are running"),
 		textf("No subscription is running"))

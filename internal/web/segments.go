@@ -53,7 +53,7 @@ func segmentsOf(g state.Segments, r *query.RolloutRecord) []segment {
 	}
 	return []segment{
 		done,
-		{kind: "faulty", count: int(g.Faulty), label: textf("stalled or " + model.WordCrashLoop), down: true},
+		{kind: "faulty", count: int(g.Faulty), label: textf("failing or stalled"), down: true},
 		{kind: "without", count: int(g.WithoutWorker), label: textf(model.WordWithoutWorker), down: true},
 		{kind: "handing", count: int(g.HandingOver), label: textf(model.WordHandingOver)},
 		old,

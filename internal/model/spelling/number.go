@@ -10,3 +10,11 @@ func WithCommas(n int) string {
 	}
 	return s
 }
+
+// CountIs begins a phrase, as in "1 worker is" or "1,200 workers are".
+func CountIs(n int, noun string) string {
+	if n == 1 {
+		return "1 " + noun + " is"
+	}
+	return WithCommas(n) + " " + noun + "s are"
+}

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/failures"
@@ -114,10 +113,15 @@ func (j *rolloutJudge) verdict() model.Judgement {
 		result.Phrase = phrase
 		result.Detail = detail
 	}
+	crashes := func() string {
+		result.CountsCrashes = true
+		return j.streak.Sentence()
+	}
+	failing, missing := findFailingMessages(j.Rollout), describeMissing(j.s, j.Group)
 	switch {
 	case j.streak.IsLoopOfVersion():
 		result.Verdict = model.VerdictFailing
-		is(model.OutlookFailing, "is failing", j.streak.Sentence()+j.describeDoubt())
+		is(model.OutlookFailing, "is failing", crashes()+j.describeDoubt())
 	case !j.FailingSince.IsZero():
 		result.Verdict = model.VerdictFailing
 		is(model.OutlookFailing, "is failing", DescribeFault(j.Rollout)+j.describeDoubt())
@@ -130,26 +134,25 @@ func (j *rolloutJudge) verdict() model.Judgement {
 	case !j.hasWorkers() && (!j.streak.IsOpen() || j.isRolledBack()):
 		is(model.OutlookUndone, "has no worker", "")
 	case j.streak != nil && j.s.Jobs.Of(j.Group, j.streak.Subscription) != nil:
-		is(model.OutlookCrashing, "has had a failed run, and no later run has succeeded", j.streak.Sentence())
+		is(model.OutlookCrashing, "has had a failed run, and no later run has succeeded", crashes())
 	case j.streak != nil:
-		is(model.OutlookCrashing, "is not stable yet", j.streak.Sentence()+j.describeDoubt())
+		is(model.OutlookCrashing, "is not stable yet", crashes()+j.describeDoubt())
 	case j.now.Sub(j.crashedAt) < state.SteadyAfter:
 		is(model.OutlookCrashing, "has had a crash within the last minute", j.describeProgress())
 	case j.Number == 0:
 		is(model.OutlookWell, "is not complete yet", j.describeProgress())
-	case findFailingMessages(j.Rollout) != "":
-		is(model.OutlookTroubled, "has failing messages", "waiting for "+findFailingMessages(j.Rollout))
+	case failing != "":
+		is(model.OutlookTroubled, "has failing messages", "waiting for "+failing)
 	case notify.HasAlarm(j.s, j.Group):
 		is(model.OutlookTroubled, "goes on, but the group needs attention", j.describeProgress())
 	case !result.Active:
 		is(model.OutlookOnHold, "is on hold", j.describeProgress())
 		result.Parked = still >= parkedAfter
-	case describeMissing(j.s, j.Group) != "":
-		is(model.OutlookWell, "goes on, but "+describeMissing(j.s, j.Group), j.describeProgress())
+	case missing != "":
+		is(model.OutlookWell, "goes on, but "+missing, j.describeProgress())
 	default:
 		is(model.OutlookWell, "is going well", j.describeProgress())
 	}
-	result.CountsCrashes = j.streak != nil && strings.HasPrefix(result.Detail, j.streak.Sentence())
 	return result
 }
 

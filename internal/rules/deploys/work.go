@@ -119,7 +119,7 @@ func (j *rolloutJudge) takesNoWork() bool {
 // DescribeShortage says how many workers a group lacks, even if the alarm is still waiting, or returns "".
 func DescribeShortage(s *state.State, group string) string {
 	if needed := s.Workloads.Of(group).MinWorkers; needed != nil && s.Staff(group) < *needed {
-		return countIs(*needed-s.Staff(group), "worker") + " missing"
+		return spelling.CountIs(*needed-s.Staff(group), "worker") + " missing"
 	}
 	return ""
 }
@@ -130,14 +130,8 @@ func describeMissing(s *state.State, group string) string {
 		return shortage
 	}
 	if n := s.Tally(group).Missing() - s.Jobs.WithTrouble(group, true).Len; n > 0 {
-		return countIs(n, "subscription") + " " + model.WordWithoutWorker
+		return spelling.CountIs(n, "subscription") + " " + model.WordWithoutWorker
 	}
 	return ""
 }
 
-func countIs(n int, noun string) string {
-	if n == 1 {
-		return "1 " + noun + " is"
-	}
-	return spelling.WithCommas(n) + " " + noun + "s are"
-}

@@ -23,7 +23,7 @@ func (t *Problem) describeCrashLoop(s *state.State, now time.Time, some []*state
 	t.Advice = "Read the log of " + shortName(loop.Last.ID) + ". If its version is new, roll it back."
 	version := loop.Last.Version
 	if loop.Covered && t.Count > 0 && s.Peers.CountWatched(group, version) == 0 {
-		t.What = countWithVerb(t.Count, "subscription") + " running on another version after a crash loop"
+		t.What = spelling.CountIs(t.Count, "subscription") + " running on another version after a crash loop"
 	}
 	r := s.WatchedRollouts.Newest(group)
 	switch {

@@ -33,11 +33,8 @@ func departureOf(p *state.Peer, sub string) (_ departure, found bool) {
 		return departure{}, false
 	}
 	d := departure{OrphanRef: p.RefTo(p.Episode.Find(sub))}
-	d.at = d.StoppedAt()
-	if (p.TimedOut() || p.Vanished()) && !d.Dropped && !p.LastSeen.IsZero() {
-		d.at = cmp.Or(p.SilentSince, p.LastSeen)
-		d.mayBeEarlier = !p.SilentSince.IsZero()
-	}
+	d.at = cmp.Or(d.SilentSince(), d.StoppedAt())
+	d.mayBeEarlier = !d.SilentSince().IsZero() && !p.SilentSince.IsZero()
 	return d, true
 }
 
@@ -175,7 +172,7 @@ func (t *Problem) describeMissingWorkers(s *state.State, now time.Time, some []*
 		status := OfPlacement(s, now, example)
 		t.Cause = withPartialCount(status.Cause, min(alike, t.Count), t.Count)
 		if status.Obstacle == "failing" && alike >= t.Count {
-			t.What = countWithVerb(t.Count, "subscription") + " failing"
+			t.What = spelling.CountIs(t.Count, "subscription") + " failing"
 		}
 		if !s.Wanted(group, example.Subscription) {
 			t.Advice = "Start a worker. " + adviceToDismiss(group, example.Subscription, t.Count) +

@@ -78,7 +78,7 @@ func OfGroup(s *state.State, now time.Time, group string) Group {
 	g.Level = Changing
 	changes := describeChanges(s, now, group)
 	if g.Late.Count > 0 {
-		changes = append(changes, g.Late.CountPrefix()+countWithVerb(g.Late.Count, "step")+" late")
+		changes = append(changes, g.Late.CountPrefix()+spelling.CountIs(g.Late.Count, "step")+" late")
 	}
 	g.Reason = strings.Join(changes, "; ")
 	if g.Reason == "" {
@@ -108,7 +108,7 @@ func (g *Group) applyProblems(lostItsWorkers bool) {
 // describeChanges returns phrases for what is changing in a group that has no open alarm.
 func describeChanges(s *state.State, now time.Time, group string) (changes []string) {
 	if n := s.CountUnreachableOverBus(group); n > 0 {
-		changes = append(changes, countWithVerb(n, "worker")+" not heard, because the bus is unavailable")
+		changes = append(changes, spelling.CountIs(n, "worker")+" not heard, because the bus is unavailable")
 	}
 	if r := s.Rollouts.Current(group); s.Placements.AnyVersionFailures(r, failures.Pausing) {
 		changes = append(changes, "runs fail on "+versionOf(r)+", so its rollout is paused")
@@ -125,7 +125,7 @@ func describeChanges(s *state.State, now time.Time, group string) (changes []str
 	}
 	leaving := s.Peers.CountWithStatus(group, model.StatusDraining) + s.Peers.Overdue(group)
 	if leaving > 0 {
-		changes = append(changes, countWithVerb(leaving, "worker")+" draining")
+		changes = append(changes, spelling.CountIs(leaving, "worker")+" draining")
 	}
 	missing := s.Placements.Select(group, state.Missing)
 	for _, x := range missing.From("") {
@@ -134,21 +134,21 @@ func describeChanges(s *state.State, now time.Time, group string) (changes []str
 			if first.Obstacle == "failing" && missing.Len == 1 {
 				word = first.State.DisplayName()
 			}
-			return append(changes, countWithVerb(missing.Len, "subscription")+" "+word+": "+first.Cause)
+			return append(changes, spelling.CountIs(missing.Len, "subscription")+" "+word+": "+first.Cause)
 		}
-		return append(changes, countWithVerb(missing.Len, "subscription")+" "+model.WordHandingOver)
+		return append(changes, spelling.CountIs(missing.Len, "subscription")+" "+model.WordHandingOver)
 	}
 	// If the store has lost a member, its orphan is missing from the subscription counts, so count the orphans too.
 	n := cmp.Or(s.UndeclaredTally(group).Missing(), stoppedOrphans(s, group).Len)
 	if jobs := s.Jobs.WithTrouble(group, true).Len; jobs > 0 {
-		changes = append(changes, countWithVerb(jobs, "job")+" in trouble")
+		changes = append(changes, spelling.CountIs(jobs, "job")+" in trouble")
 		n -= jobs
 	}
 	if n > 0 {
-		changes = append(changes, countWithVerb(n, "subscription")+" "+model.WordWithoutWorker)
+		changes = append(changes, spelling.CountIs(n, "subscription")+" "+model.WordWithoutWorker)
 	}
 	if n := s.Placements.InTransition(group); n > 0 {
-		changes = append(changes, countWithVerb(n, "subscription")+" "+model.WordHandingOver)
+		changes = append(changes, spelling.CountIs(n, "subscription")+" "+model.WordHandingOver)
 	}
 	return changes
 }
@@ -157,16 +157,16 @@ func describeFine(g *Group, paused int) string {
 	idle := g.Tally[state.RowIdle]
 	switch {
 	case paused > 0:
-		return countWithVerb(paused, "subscription") + " paused"
+		return spelling.CountIs(paused, "subscription") + " paused"
 	case g.Total == 0:
 		return "it has no subscriptions"
 	}
-	running := countWithVerb(g.Working-idle, "subscription") + " " + model.WordRunning
+	running := spelling.CountIs(g.Working-idle, "subscription") + " " + model.WordRunning
 	switch idle {
 	case 0:
 		return running
 	case g.Working:
-		return countWithVerb(idle, "subscription") + " idle until the next run"
+		return spelling.CountIs(idle, "subscription") + " idle until the next run"
 	}
 	return running + ", and " + spelling.WithCommas(idle) + " idle"
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/rules/peers"
+	"github.com/coordsvc/coordsvc/internal/model/spelling"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -38,7 +39,7 @@ func statusOfJob(s *state.State, now time.Time, k model.SubscriptionKey) (_ Stat
 func (t *Problem) describeJobs(s *state.State, now time.Time, some []*state.Outage) {
 	const named = 3
 	group := some[0].Group
-	t.What = countWithVerb(t.Count, "job") + " in trouble"
+	t.What = spelling.CountIs(t.Count, "job") + " in trouble"
 	var causes []string
 	for _, o := range some[:min(len(some), named)] {
 		if job := s.Jobs.Get(o.Name()); job != nil {

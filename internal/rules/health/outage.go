@@ -8,6 +8,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/rules/outages"
+	"github.com/coordsvc/coordsvc/internal/model/spelling"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -54,7 +55,7 @@ func (t *Problem) describeOutages(s *state.State, now time.Time, group string, w
 		part := Problem{Event: t.Event, Count: count, Outage: words.cause, Advice: t.Advice}
 		if count > 0 {
 			states = append(states, words.cause.Words())
-			part.What = countWithVerb(count, "subscription") + " " + words.cause.Words()
+			part.What = spelling.CountIs(count, "subscription") + " " + words.cause.Words()
 		}
 		part.Since = some[0].Since
 		words.describe(&part, s, now, some)
@@ -71,7 +72,7 @@ func (t *Problem) describeOutages(s *state.State, now time.Time, group string, w
 	}
 	t.What = t.Parts[0].What
 	if len(states) > 1 {
-		t.What = countWithVerb(t.Count, "subscription") + " " + strings.Join(states, " or ")
+		t.What = spelling.CountIs(t.Count, "subscription") + " " + strings.Join(states, " or ")
 	}
 	t.Cause = strings.Join(causes, "; ")
 	t.Advice = strings.TrimSpace(strings.Join(slices.Compact(advice), " "))

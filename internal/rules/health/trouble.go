@@ -94,7 +94,7 @@ func OfAlarm(s *state.State, now time.Time, a *notify.Alarm, group string) Probl
 	}
 	t := newProblem(s, a, group, n)
 	if !a.IsAboutService() {
-		t.What = countWithVerb(n, a.Noun) + " " + a.State
+		t.What = spelling.CountIs(n, a.Noun) + " " + a.State
 		t.findCause(s, now, group)
 		t.describeRejectedHeartbeat(s, group)
 	}
@@ -199,13 +199,6 @@ func mostCommonStallCause(s *state.State, group string) (commonest string) {
 	return commonest
 }
 
-// countWithVerb begins a phrase, as in "1 worker is" or "1,200 workers are".
-func countWithVerb(n int, noun string) string {
-	if n == 1 {
-		return "1 " + noun + " is"
-	}
-	return spelling.WithCommas(n) + " " + noun + "s are"
-}
 
 // withPartialCount appends "(n of them)" to a cause that applies to only some of the subscriptions.
 func withPartialCount(cause string, alike, all int) string {

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/rules/deploys"
+	"github.com/coordsvc/coordsvc/internal/model/spelling"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -20,11 +21,11 @@ func (t *Problem) describeStalledWork(s *state.State, now time.Time, group strin
 		}
 	}
 	if first.Reason == state.StallBehind {
-		t.What = countWithVerb(t.Count, "subscription") + " too far behind"
+		t.What = spelling.CountIs(t.Count, "subscription") + " too far behind"
 		t.Advice = "Make the work faster, or raise max_behind. The alarm ends when the lag is within the limit."
 		return
 	}
-	t.What = countWithVerb(t.Count, "subscription") + " failing"
+	t.What = spelling.CountIs(t.Count, "subscription") + " failing"
 	t.Cause = first.Messages.String() + " had failed at the alarm, most on " + shortName(first.InstanceID)
 	t.Advice = "Read the log of " + shortName(first.InstanceID) +
 		". The alarm ends when most messages succeed, or with " +

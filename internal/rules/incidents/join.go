@@ -79,9 +79,9 @@ func troubleBegan(s *state.State, a *state.OpenAlarm) time.Time {
 	if !a.Kind.IsOfOutage() || a.Subscription == "" {
 		return began
 	}
-	if p := s.Peers.OrphanOwner(a.Group, a.Subscription); p != nil && p.TimedOut() && !p.LastSeen.IsZero() {
-		if o := p.RefTo(p.Episode.Find(a.Subscription)); !o.Dropped && o.State != model.OrphanResolved {
-			began = model.Earlier(began, cmp.Or(p.SilentSince, p.LastSeen))
+	if p := s.Peers.OrphanOwner(a.Group, a.Subscription); p != nil {
+		if o := p.RefTo(p.Episode.Find(a.Subscription)); o.State != model.OrphanResolved {
+			began = model.Earlier(began, cmp.Or(o.SilentSince(), began))
 		}
 	}
 	for _, r := range earlierOutages(s, a.Group, a.Subscription) {
