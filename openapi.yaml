@@ -2944,6 +2944,10 @@ paths:
         after its end, unless its group has over 1,000 or all groups have over 10,000.
       parameters:
         - {$ref: '#/components/parameters/GroupFilter'}
+        - name: subscription
+          in: query
+          description: Only incidents about this subscription of `group`.
+          schema: {type: string}
         - name: open
           in: query
           description: If true, only open incidents. If false, only those that have ended.
@@ -6060,7 +6064,7 @@ components:
         instance_id: {type: string}
         version: {type: string, nullable: true, description: 'The worker''s label `version`.'}
         fencing_token: {type: integer, format: int64, minimum: 0}
-        granted_at: {type: string, format: date-time, description: 'When the worker got the subscription.'}
+        granted_at: {type: string, format: date-time, description: 'When the worker got the subscription. If it has waited for a replacement, it is when that stopped.'}
         ready_at: {type: string, format: date-time, nullable: true, description: 'Null if it has not started.'}
         ended_at: {type: string, format: date-time, nullable: true, description: 'Null while it is open. After a crash, it is when the worker was last seen or connected, or restarted.'}
         end:
@@ -6068,13 +6072,23 @@ components:
           nullable: true
           description: |
             Null while it is open. The bad ends are `failed` and `crashed`. The others are `moved`, `drained`, `paused`,
-            `removed`, `restarted`, `forced` and `cut_off`. If a process that seemed to have crashed returns, `cut_off`
-            replaces `crashed`. More may be added.
+            `handed_back`, `removed`, `restarted`, `forced` and `cut_off`. If a process that seemed to have crashed
+            returns, `cut_off` replaces `crashed`. More may be added.
         worker_end:
           type: string
           description: How the worker's process ended, if that ended the run, as `stopped`, `crashed` or `stale`. More may be added.
         detail: {type: string, nullable: true, description: 'The handler''s error, or the cause of the move; at most 200 bytes.'}
         logs_url: {type: string, description: 'The address of its logs, if the workload has a `logs_url`.'}
+        gap_seconds: {type: number, format: double, minimum: 0, description: 'For how long no other run had been going when this one started, if that is known.'}
+        repeats: {$ref: '#/components/schemas/Repeats'}
+    Repeats:
+      type: object
+      description: Present if a run also stands for those before it, which failed or crashed in the same way.
+      required: [count, first_granted_at]
+      properties:
+        count: {type: integer, minimum: 2, description: 'The number of those runs, including the last.'}
+        first_granted_at: {type: string, format: date-time, description: 'When the first of them began.'}
+        first_detail: {type: string, description: 'The error of the first of them.'}
     PlacementList:
       type: object
       required: [items, next_cursor, total]
@@ -6866,6 +6880,11 @@ components:
         delivered_at: {type: string, format: date-time, nullable: true, description: 'When it was first delivered.'}
         acknowledged_at: {type: string, format: date-time, nullable: true, description: 'When the target acknowledged it.'}
         ended_at: {type: string, format: date-time, nullable: true, description: 'When it was acknowledged, covered or expired.'}
+        early_end:
+          type: string
+          description: |
+            Why it is `expired` before its time: `withdrawn` by an operator, `unneeded` after a dismissal or a removal, or
+            `abandoned` because its target has left. More may be added.
     AssignmentList:
       type: object
       required: [items, next_cursor, total]
@@ -7307,6 +7326,7 @@ components:
         worker_end: {type: string, description: 'In `run.failed`, if the worker''s process has ended: `crashed` or `stale`. More may be added.'}
         verdict: {type: string, description: 'In `rollout.judged`: `complete`, `failing` or `abandoned`. More may be added.'}
         crash_loop: {type: boolean, description: 'True in a `subscription.orphaned` about workers that keep crashing.'}
+        hands_back: {type: boolean, description: 'True if the worker is a replacement, and stops for an ordinary worker.'}
         repeat: {type: integer, minimum: 1, description: 'The number of a repeat of `orphan.detected`, whose orphans nobody has taken. Only webhooks get repeats.'}
         swings: {type: integer, minimum: 0, description: 'The number of recoveries from staleness, in `peer.flapping`.'}
         identity: {type: string, description: 'In `leader.changed`.'}

@@ -87,6 +87,7 @@ func assignment(a state.Assignment) apigen.Assignment {
 		ExpiresAt:        timeOrNull(a.ExpiresAt),
 		DeliveredAt:      timeOrNull(a.DeliveredAt),
 		EndedAt:          timeOrNull(a.EndedAt),
+		EarlyEnd:         orNull(string(a.EarlyEnd)),
 	}
 	if a.State == model.AssignmentAcknowledged {
 		out.AcknowledgedAt = out.EndedAt

@@ -57,9 +57,13 @@ func (h *handlers) ClearCheckpoint(
 }
 
 func checkpoint(c *state.Checkpoint) apigen.Checkpoint {
+	save := c.SaveOfValue()
+	if save.At.IsZero() { // only a step's schedule was stored
+		save = state.Save{By: c.SavedBy, At: c.SavedAt}
+	}
 	return apigen.Checkpoint{
-		Subscription: c.Subscription, Value: configBody(c.Value), SavedAt: responseTime(c.SavedAt),
-		SavedBy:   orNull(c.SavedBy),
+		Subscription: c.Subscription, Value: configBody(c.Value), SavedAt: responseTime(save.At),
+		SavedBy:   orNull(save.By),
 		SteppedAt: timeOrNull(c.SteppedAt),
 	}
 }

@@ -20,6 +20,7 @@ func (h *handlers) ListIncidents(
 	p := r.Params
 	var wrong wire.Fields
 	q := query.IncidentQuery{Page: page(p.Limit, p.Cursor), Group: wire.Value(p.Group), Open: p.Open}
+	q.Subscription = wire.Value(p.Subscription)
 	q.Period.From = wrong.Time("/since", restorePlusSign(p.Since))
 	q.Period.To = wrong.Time("/until", restorePlusSign(p.Until))
 	if err := wrong.Err(); err != nil {

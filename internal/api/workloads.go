@@ -163,12 +163,21 @@ func placement(p query.Placement) apigen.Placement {
 }
 
 func runBody(r query.Run) apigen.Run {
-	return apigen.Run{
+	out := apigen.Run{
 		InstanceID: r.ID, Version: orNull(r.Version), FencingToken: toInt64(r.GivenToken()),
 		GrantedAt: responseTime(r.GrantedAt), ReadyAt: timeOrNull(r.ReadyAt), EndedAt: timeOrNull(r.EndedAt),
 		End: orNull(string(r.End)), WorkerEnd: orNull(string(r.WorkerEnding())),
 		Detail: orNull(r.Detail), LogsURL: orNull(r.LogsURL),
 	}
+	if r.Gap != nil {
+		out.GapSeconds = new(r.Gap.Seconds())
+	}
+	if first := r.Repeats; first != nil {
+		out.Repeats = &apigen.Repeats{
+			Count: first.Count, FirstGrantedAt: responseTime(first.GrantedAt), FirstDetail: orNull(first.Detail),
+		}
+	}
+	return out
 }
 
 func capacity(c query.Capacity) *apigen.Capacity {

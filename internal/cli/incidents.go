@@ -61,6 +61,19 @@ a group needed a person. With -o json, each has its findings and the messages th
 	})
 }
 
+// printIncidentsOf prints the newest incidents of a subscription, if it has any and the service knows incidents.
+func printIncidentsOf(ctx context.Context, client *clientFlags, group, sub string) error {
+	query := url.Values{"group": {group}, "subscription": {sub}, "limit": {"10"}}
+	list, err := get[rest.IncidentList](ctx, client, incidentsPath+"?"+query.Encode())
+	if err == nil && len(list.Items) > 0 {
+		client.printf("\n%s", incidentTable(list.Items))
+	}
+	if isProblem(err, "not-found") {
+		return nil
+	}
+	return err
+}
+
 // compareIncidents sorts the lists of several groups as the service sorts each.
 func compareIncidents(a, b *rest.Incident) int {
 	switch {

@@ -187,8 +187,9 @@ func workloadHistoryCommand(s *streams) *cobra.Command {
 	client := &clientFlags{streams: s}
 	cmd := &cobra.Command{
 		Use: "history GROUP SUBSCRIPTION", Short: "List who ran a subscription, and how each run ended",
-		Long: `List a subscription's last 20 runs, oldest first. GAP is how long the subscription was down before
-each run. For a dismissed subscription, list its orphans, with who dismissed it and why.`,
+		Long: `List a subscription's last 20 runs, oldest first, and its incidents. GAP is how long the subscription
+was down before each run, and repeated failures of one kind share a row. For a dismissed subscription,
+list its orphans, with who dismissed it and why.`,
 		Args: cobra.ExactArgs(2),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			path := groupPath(args[0]) + "/subscriptions/" + url.PathEscape(args[1])
@@ -203,6 +204,9 @@ each run. For a dismissed subscription, list its orphans, with who dismissed it 
 				runs = jobRunTable(wire.Value(job.Runs))
 			}
 			client.printf("%s\n%s", placementTable(p), runs)
+			if err := printIncidentsOf(cmd.Context(), client, args[0], args[1]); err != nil {
+				return err
+			}
 			return client.printJSON(p)
 		},
 	}
@@ -215,18 +219,21 @@ func runTable(newestFirst []rest.Run) table {
 		instant.heading("FROM"), instant.heading("UNTIL"), "GAP", "WORKER", "VERSION",
 		whole.heading("TOKEN"), outcome.heading("END"), detail.heading("DETAIL"),
 	}}
-	var stopped *time.Time
 	for _, run := range slices.Backward(newestFirst) {
-		gap := ""
-		if run.ReadyAt != nil {
-			if stopped != nil {
-				gap = max(run.ReadyAt.Sub(*stopped), 0).Round(time.Millisecond).String()
+		from, gap, detail := run.GrantedAt, "", textOr(run.Detail, "")
+		if run.GapSeconds != nil {
+			gap = time.Duration(*run.GapSeconds * float64(time.Second)).Round(time.Millisecond).String()
+		}
+		if first := run.Repeats; first != nil {
+			from = first.FirstGrantedAt
+			detail = strings.TrimSuffix(fmt.Sprintf("%d times: %s", first.Count, detail), ": ")
+			if textOr(first.FirstDetail, "") != textOr(run.Detail, "") {
+				detail += "; at first: " + textOr(first.FirstDetail, "")
 			}
-			stopped = run.EndedAt
 		}
 		rows = append(rows, []any{
-			timestamp(&run.GrantedAt), timestamp(run.EndedAt), gap, run.InstanceID, textOr(run.Version, ""),
-			run.FencingToken, endWord(&run), textOr(run.Detail, ""),
+			timestamp(&from), timestamp(run.EndedAt), gap, run.InstanceID, textOr(run.Version, ""),
+			run.FencingToken, endWord(&run), detail,
 		})
 	}
 	return rows

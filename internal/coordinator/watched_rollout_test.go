@@ -156,7 +156,9 @@ func TestAnyPlacement_KeepsTheNewestWatchedRunsAndNoneOfASuccessfulJob(t *testin
 			c.finish(id)
 		}
 		c.live(1)
-		assert.Len(c.t, c.runs("c"), 1+state.RunsKept)
+		runs := c.Reader().Runs(model.SubscriptionKey{Group: "g", Subscription: "c"})
+		assert.Len(c.t, runs, 2, "the open run, and the crashes")
+		assert.Equal(c.t, state.RunsKept, runs[1].Series().Count)
 		assert.Equal(c.t, state.RunsKept, c.View().Usage.Total(model.ResourceWatchedRuns))
 	})
 }

@@ -139,6 +139,8 @@ type EventData struct {
 	// Cause is draining, terminated or stale.
 	Cause  Status `json:"cause,omitempty"`
 	Intent Intent `json:"intent,omitempty"`
+	// HandsBack is true if the worker is a replacement, and stops for an ordinary worker.
+	HandsBack bool `json:"hands_back,omitempty"`
 	// Subscriptions lists all subscriptions that the event is about, and Uncovered those that no other healthy peer
 	// runs.
 	Subscriptions []string `json:"subscriptions,omitempty"`

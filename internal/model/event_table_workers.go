@@ -11,17 +11,17 @@ func workerEvents() []EventSpec {
 		{
 			Type: EventPeerDraining, Tone: ToneChanging, Sentence: "{worker} began to drain.",
 			Meaning: "A worker announced its shutdown. If it has already finished, `peer.terminated` follows " +
-				"at once.",
+				"at once. `hands_back` marks a replacement that stops for an ordinary worker.",
 			Action: "Expect `orphan.detected` for its subscriptions.",
 			Keys: "group instance_id epoch (status) (previous_status) (incarnation) (subscriptions) " +
-				"(last_seen) (intent) (deadline) (in_flight_count) (metadata)",
+				"(last_seen) (intent) (hands_back) (deadline) (in_flight_count) (metadata)",
 		},
 		{
 			Type: EventPeerTerminated, Tone: ToneNeutral, Sentence: "{worker} stopped.",
 			Meaning: "A worker finished its drain, or passed its deadline and may still be working.",
 			Action:  "To take its work over, claim the work and wait until the claim is `ready`.",
 			Keys: "group instance_id epoch (status) (previous_status) (incarnation) (subscriptions) " +
-				"(last_seen) (intent) (deadline) (in_flight_count) (metadata)",
+				"(last_seen) (intent) (hands_back) (deadline) (in_flight_count) (metadata)",
 		},
 		{
 			Type: EventPeerStale, Tone: ToneAttention, Sentence: "{worker} went stale.",

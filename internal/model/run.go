@@ -19,6 +19,8 @@ const (
 	RunMoved   RunEnd = "moved"
 	RunDrained RunEnd = "drained"
 	RunPaused  RunEnd = "paused"
+	// RunHandedBack means that a replacement stopped for an ordinary worker.
+	RunHandedBack RunEnd = "handed_back"
 	// RunRemoved means that the worker stopped offering the subscription, or the service stopped placing it there.
 	RunRemoved RunEnd = "removed"
 	// RunRestarted means that a new process took the worker's id, or the subscription needed a new token.

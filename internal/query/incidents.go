@@ -56,6 +56,8 @@ type IncidentQuery struct {
 	Period Period
 	// Rollout is the Number of the group's rollout that they have followed.
 	Rollout uint64
+	// Subscription selects those of one of the group's subscriptions.
+	Subscription string
 }
 
 // Incidents returns one page of incidents: the open ones and then the ended ones, each newest first.
@@ -78,6 +80,13 @@ func (rd *Reader) Incidents(q IncidentQuery) (model.List[Incident], error) {
 	if q.Team.Restricted() || q.Period != (Period{}) || q.Rollout != 0 {
 		list.matches = q.matches
 	}
+	if q.Subscription != "" {
+		if q.Group == "" {
+			return model.List[Incident]{}, model.Invalid("/subscription", "needs a group")
+		}
+		runs := placedAndWatchedRuns(v, model.SubscriptionKey{Group: q.Group, Subscription: q.Subscription})
+		list.matches = func(r *state.Incident) bool { return q.matches(r) && includes(r, q.Subscription, runs) }
+	}
 	return list.page(q.Page)
 }
 
@@ -90,6 +99,13 @@ func (q *IncidentQuery) matches(r *state.Incident) bool {
 		return false
 	}
 	return true
+}
+
+// includes reports whether an incident was about a subscription. A large one names only its first subscriptions, so
+// the runs must tell.
+func includes(r *state.Incident, sub string, runs []state.Run) bool {
+	return slices.Contains(r.Subscriptions, sub) ||
+		r.Count > len(r.Subscriptions) && (wasDownAt(runs, r.OpenedAt) || wasDownAt(runs, r.GrownAt))
 }
 
 // Incident returns one incident.

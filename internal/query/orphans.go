@@ -23,6 +23,7 @@ type Orphan struct {
 	Episode    uint64
 	Cause      model.Status
 	Intent     model.Intent
+	HandsBack  bool
 	State      model.OrphanState
 	Resolution model.Resolution
 	OpenedAt   time.Time
@@ -107,7 +108,7 @@ func (rd *Reader) DescribeOrphan(v *state.State, o state.OrphanRef) Orphan {
 		ID: o.ID, Group: o.Group, Subscription: o.Subscription, InstanceID: o.InstanceID, Episode: a.Number,
 		Cause: a.CauseOf(o.Orphan), Intent: a.Intent, State: o.State, Resolution: o.Resolution, OpenedAt: o.OpenedAt,
 		ResolvedAt: o.ResolvedAt, Deadline: a.Deadline, LastSeen: a.LastSeen, DismissReason: o.Reason,
-		DismissedBy: o.By,
+		DismissedBy: o.By, HandsBack: a.HandsBack,
 	}
 	view.CoveredBy, _ = firstIDs(v.Peers.Serving(o.Group, o.Subscription))
 	if p := o.Peer; p != nil { // the peer may still send heartbeats

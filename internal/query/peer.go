@@ -26,6 +26,7 @@ type ShutdownView struct {
 	Group                string
 	InstanceID           string
 	Intent               model.Intent
+	HandsBack            bool
 	InitiatedAt          time.Time
 	ExpectedCompletionAt time.Time
 	// Deadline is ExpectedCompletionAt converted to the service's clock, and capped by --max-drain.
@@ -57,6 +58,8 @@ type Peer struct {
 	Cordon *Cordon
 	// Replacement is nil for an ordinary worker.
 	Replacement *state.Replacement
+	// Waits is true if it has not started its work, because a replacement still has some of it.
+	Waits bool
 	// OverdueSince is the drain deadline that has passed. It is zero unless Overdue is true.
 	OverdueSince time.Time
 	// LastSeen is the arrival of the newest heartbeat. It is zero if the peer never sent one, or if coordsvc knows only
@@ -125,6 +128,7 @@ func (rd *Reader) describePeer(v *state.State, r *state.Peer) Peer {
 		LastSeen: model.Later(r.KnownLastSeen(), seen.LastSeen), SilentSince: r.SilentSince,
 		Subscriptions: r.Serves, Labels: r.Labels, Incarnation: r.Incarnation, FirstSeen: r.FirstSeen,
 		Intervals: seen.Intervals, Stuck: r.Stuck != nil, Flapping: r.Flapping, Replacement: r.Replacement,
+		Waits:  r.Waits && r.MayHaveRuns(),
 		Placed: r.Placement != nil && !v.Workloads.Of(r.Group).WatchOnly, Cordon: DescribeCordon(v, r),
 		Capacity: rd.ownCapacityOf(r), EndUncertain: r.EndUncertain(), Vanished: r.Vanished(),
 		Assigned:         v.Assignments.CountFor(r.Group, r.ID),
@@ -198,7 +202,7 @@ func DescribeShutdown(p *state.Peer) *ShutdownView {
 		Group: p.Group, InstanceID: p.InstanceID(), Intent: n.Intent, InitiatedAt: n.InitiatedAt,
 		ExpectedCompletionAt: n.ExpectedCompletionAt, Deadline: n.Deadline, ReceivedAt: n.ReceivedAt,
 		Subscriptions: p.Serves, InFlightCount: n.InFlightCount, Metadata: n.Metadata, Incarnation: n.Incarnation,
-		FinishedAt: n.FinishedAt,
+		FinishedAt: n.FinishedAt, HandsBack: p.HandsBack(),
 	}
 }
 

@@ -2,6 +2,7 @@ package query
 
 import (
 	"cmp"
+	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/model/ranges"
@@ -18,11 +19,17 @@ type Subscription struct {
 	// Other do the same for the peers that had it when they left, or dropped it.
 	ServedBy, OtherBy []string
 	Serving, Other    int
+	// Waiting names those of ServedBy that have not started, because a replacement still has the work.
+	Waiting []string
+	// RunningSince is when its oldest open run began, or zero.
+	RunningSince time.Time
 	// Leaving is a peer that announced its shutdown and may still work on the subscription, or nil.
 	Leaving *Peer
 	// Claim is the active claim, Orphan the newest unresolved orphan.
 	Claim  *Claim
 	Orphan *Orphan
+	// Ended is the orphan with which it was dismissed or retired, if nothing has run it since.
+	Ended *Orphan
 	// Placement is nil unless the subscription is declared or offered.
 	Placement *Placement
 	// Job is nil unless the subscription is a job's.
@@ -58,6 +65,18 @@ func (rd *Reader) describeSubscription(v *state.State, k model.SubscriptionKey) 
 	sub.OtherBy, sub.Other = firstIDs(v.Peers.FormerlyServing(k.Group, k.Subscription))
 	if x := v.Placements.Get(name); x != nil && !x.Retired {
 		sub.Placement = new(rd.DescribePlacement(v, x))
+		if x.Phase == model.PhaseServing {
+			sub.RunningSince = x.Since
+		}
+	}
+	sub.RunningSince = cmp.Or(sub.RunningSince, runningSince(v, k))
+	for _, id := range sub.ServedBy {
+		if p := v.Peers.LookUp(k.Group, id); p != nil && p.Waits {
+			sub.Waiting = append(sub.Waiting, id)
+		}
+	}
+	if sub.Placement == nil && sub.Serving == 0 {
+		sub.Ended = rd.findEnd(v, k)
 	}
 	if p := cmp.Or(v.Peers.LastToLeave(k.Group, k.Subscription, model.StatusTerminated),
 		v.Peers.LastToLeave(k.Group, k.Subscription, model.StatusDraining)); p != nil {
@@ -75,6 +94,16 @@ func (rd *Reader) describeSubscription(v *state.State, k model.SubscriptionKey) 
 		}
 	}
 	return sub
+}
+
+// findEnd returns a subscription's newest orphan, if that was dismissed or retired.
+func (rd *Reader) findEnd(v *state.State, k model.SubscriptionKey) *Orphan {
+	for _, o := range v.OrphansOfSubscription(k.Group, k.Subscription, func(state.OrphanRef) bool { return true }).First(1) {
+		if o.Resolution == model.ResolvedDismissed || o.Resolution == model.ResolvedRetired {
+			return new(rd.DescribeOrphan(v, o))
+		}
+	}
+	return nil
 }
 
 // Subscriptions returns one page of the subscriptions that peers serve, or served when they left, sorted by group and

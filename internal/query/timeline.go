@@ -227,7 +227,7 @@ func spansOf(v *state.State, x *state.Placement, now time.Time) (spans []Span) {
 		idle.From = time.Time{}
 	}
 	for _, run := range slices.Backward(runs) {
-		if run.ReadyAt.IsZero() {
+		if run.ReadyAt.IsZero() || run.Repeats != nil {
 			idle = afterUnreadyRun(idle, &run, endIdle)
 			continue
 		}
@@ -275,11 +275,11 @@ func splitAtPauses(idle Span, pauses []state.Period) (parts []Span) {
 	return parts
 }
 
-// afterUnreadyRun extends or begins a gap for a run that never finished starting.
+// afterUnreadyRun extends or begins a gap for a run that never finished starting, or stands for repeated failures.
 func afterUnreadyRun(idle Span, run *state.Run, endIdle func(time.Time)) Span {
 	if idle.Kind != SpanGap || idle.From.IsZero() {
-		endIdle(run.GrantedAt)
-		idle = Span{Kind: SpanGap, From: run.GrantedAt}
+		endIdle(run.Series().GrantedAt)
+		idle = Span{Kind: SpanGap, From: run.Series().GrantedAt}
 	}
 	if run.End.Bad() {
 		idle.Run = *run

@@ -102,18 +102,19 @@ func (r *RolloutReport) countStep(x *state.Placement, step *state.Step) {
 // which is much faster than a lookup for each subscription.
 func badRunsByVersion(v *state.State, group string, since time.Time) map[string]int {
 	counts := map[string]int{}
-	pardoned := map[model.Grant]bool{}
+	seen := map[model.Grant]bool{} // only the newest copy of a run applies
 	for _, record := range v.Runs.Backward() {
 		for i := range record.Runs {
 			run := &record.Runs[i]
-			grant := model.Grant{Subscription: run.Subscription, Token: run.Token}
-			switch {
-			case run.Group != group:
-			case run.End == model.RunCutOff:
-				pardoned[grant] = true
-			case run.End.Bad() && run.EndedAt.After(since) && !pardoned[grant]:
-				counts[run.Version]++
+			if run.Group != group || !run.End.Bad() && run.End != model.RunCutOff {
+				continue
 			}
+			series := run.Series()
+			grant := model.Grant{Subscription: run.Subscription, Token: series.Token}
+			if !seen[grant] && run.End.Bad() && run.EndedAt.After(since) {
+				counts[run.Version] += series.Count
+			}
+			seen[grant] = true
 		}
 	}
 	deploys.CountCrashedRuns(v, group, since, counts)

@@ -8,7 +8,6 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/model/ranges"
-	"github.com/coordsvc/coordsvc/internal/rules/deploys"
 	"github.com/coordsvc/coordsvc/internal/rules/health"
 	"github.com/coordsvc/coordsvc/internal/rules/placement"
 	"github.com/coordsvc/coordsvc/internal/state"
@@ -125,11 +124,10 @@ func (rd *Reader) addPeers(v *state.State, p *Placement) {
 	p.Job = rd.describeJob(v, v.Jobs.Of(p.Group, p.Subscription))
 	p.ServedBy, _ = firstIDs(v.Peers.Serving(p.Group, p.Subscription))
 	if p.Status.Since.IsZero() { // only a watched worker's own record has the start of its run
-		for _, runner := range v.Peers.Runners(p.Group, p.Subscription, 1) {
-			p.Since = runner.RunStartOf(p.Subscription)
-			if p.Status.State == health.Served {
-				p.Status.Since = p.Since
-			}
+		since := runningSince(v, model.SubscriptionKey{Group: p.Group, Subscription: p.Subscription})
+		p.Since = cmp.Or(since, p.Since)
+		if p.Status.State == health.Served {
+			p.Status.Since = since
 		}
 	}
 	for _, id := range append([]string{p.Owner.ID}, p.ServedBy...) {
@@ -186,57 +184,6 @@ func (rd *Reader) Placement(k model.SubscriptionKey) (Placement, error) {
 	p := rd.DescribePlacement(v, x)
 	p.Declared = v.Workloads.Declares(k.Group, k.Subscription)
 	return p, nil
-}
-
-// Run is a run with the address of its logs. LogsURL is "" if the workload has no template for it.
-type Run struct {
-	state.Run
-
-	LogsURL string
-}
-
-func withLogs(v *state.State, now time.Time, run *state.Run) Run {
-	// Extend the log's range by a minute, because a crash may be noticed late. For a current run, round the end to an
-	// hour, so that the page seldom changes.
-	end := cmp.Or(run.EndedAt, now.Truncate(time.Hour).Add(time.Hour)).Add(time.Minute)
-	w := v.Workloads.Of(run.Group)
-	return Run{*run, w.LogsOf(&model.LoggedRun{
-		Group: run.Group, Subscription: run.Subscription, InstanceID: run.ID, Version: run.Version,
-		From: run.GrantedAt, To: end,
-	})}
-}
-
-// Runs returns a subscription's runs, the newest first. The first may be still open.
-func (rd *Reader) Runs(k model.SubscriptionKey) []Run {
-	v := rd.view()
-	runs := runsOf(v, k)
-	if x := v.Placements.LookUp(k.Group, k.Subscription); x == nil || !isPlaced(v, x) {
-		runs = slices.Concat(runs, deploys.RunsOf(v, k.Group, k.Subscription))
-		slices.SortStableFunc(runs, func(a, b state.Run) int { return b.GrantedAt.Compare(a.GrantedAt) })
-	}
-	return rd.allWithLogs(v, runs)
-}
-
-func (rd *Reader) allWithLogs(v *state.State, stored []state.Run) (runs []Run) {
-	for _, run := range stored {
-		runs = append(runs, withLogs(v, rd.now(), &run))
-	}
-	return runs
-}
-
-func runsOf(v *state.State, k model.SubscriptionKey) []state.Run {
-	runs := v.Runs.Of(k.Group, k.Subscription)
-	x := v.Placements.Get(state.Name(k.Group, k.Subscription))
-	if !x.Owned() || x.Run.End.Bad() { // a failed run is added to the history before its owner has stopped
-		return runs
-	}
-	open := x.CurrentRun()
-	open.End = ""
-	open.Detail = ""
-	if len(runs) > 0 && runs[0].Token == open.Token { // it was resumed after its worker was cut off
-		runs = runs[1:]
-	}
-	return append([]state.Run{open}, runs...)
 }
 
 // Placements returns one page of a group's declared and offered subscriptions in the given conditions. An empty group

@@ -140,4 +140,5 @@ func (r *Rules) reconcilePeer(d *state.Draft, m state.DirtyPeer, p *state.Peer) 
 	if p == nil || !p.Gone() || d.Conflicts.Len() > 0 { // a peer that is gone can only end a conflict
 		r.Peers().UpdateConflicts(d, state.GroupOf(m.Name), m.Changed)
 	}
+	peers.EndWaiting(d, d.Peers.Get(m.Name))
 }

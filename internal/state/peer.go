@@ -56,6 +56,8 @@ type Peer struct {
 	StartedAt time.Time `json:"started_at,omitzero"`
 	// RunStarts records when the peer started each of its subscriptions. Read it with OpenRuns.
 	RunStarts RunStarts `json:"run_starts,omitzero"`
+	// Waits is true while the process must not start its work, because a replacement may still run some of it.
+	Waits bool `json:"waits,omitempty"`
 	// WorkedSince is when a stale watched worker had begun its work. It stays if the process returns from a Cut, whose
 	// runs would otherwise look like those of a rollback.
 	WorkedSince time.Time `json:"worked_since,omitzero"`
@@ -167,6 +169,8 @@ type Drain struct {
 	Intent model.Intent `json:"intent"`
 	// FailedLater is true if the shutdown began in order, and only a later notification announced a failure.
 	FailedLater bool `json:"failed_later,omitempty"`
+	// HandsBack is true if the process is a replacement, and stops because an ordinary worker wants its work.
+	HandsBack bool `json:"hands_back,omitempty"`
 	// InitiatedAt is when the shutdown began, by the sender's clock. A repeated notification has the same value.
 	InitiatedAt time.Time `json:"initiated_at" clock:"fixed"`
 	// ExpectedCompletionAt is when the peer expects to have finished, by the sender's clock.

@@ -21,6 +21,8 @@ type Episode struct {
 	// zero if the peer did not drain.
 	Intent   model.Intent `json:"intent,omitempty"`
 	Deadline time.Time    `json:"deadline,omitzero"`
+	// HandsBack is copied from the drain too.
+	HandsBack bool `json:"hands_back,omitempty"`
 	// LastSeen is when the peer's last heartbeat arrived. It is updated only when the peer's status changes.
 	LastSeen time.Time `json:"heard,omitzero"`
 	// DelayedUntil postpones the event orphan.detected until this time, unless it is zero. It is set if the peer is

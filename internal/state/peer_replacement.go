@@ -15,12 +15,22 @@ type Replacement struct {
 	// Both are zero for a replacement that has outlived its record, and so has no work.
 	For    string `json:"for,omitempty"`
 	Number uint64 `json:"number,omitempty"`
+	// AlsoFor has the first further workers whose work it has got.
+	AlsoFor []string `json:"also_for,omitempty"`
 	// AfterFailure is true if the work came from another replacement, which had failed or was short-lived.
 	AfterFailure bool `json:"after_failure,omitempty"`
 }
 
 // IsReplacement reports whether a peer stands in for a lost worker. The receiver may be nil.
 func (p *Peer) IsReplacement() bool { return p != nil && p.Replacement != nil }
+
+// Workers returns the ids of the ordinary workers for which it stands in.
+func (r *Replacement) Workers() []string { return append([]string{r.For}, r.AlsoFor...) }
+
+// HandsBack reports whether a replacement stops in order for an ordinary worker. The receiver may be nil.
+func (p *Peer) HandsBack() bool {
+	return p != nil && p.Drain != nil && p.Drain.HandsBack && !p.AnnouncedFailure()
+}
 
 // runsAsReplacement returns the subscriptions on which a replacement may be working.
 func (p *Peer) runsAsReplacement() []string {

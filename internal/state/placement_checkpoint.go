@@ -1,6 +1,7 @@
 package state
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
@@ -24,7 +25,18 @@ type Checkpoint struct {
 	// SavedBy is the worker's instance id, or "" for an operator.
 	SavedBy string    `json:"saved_by,omitempty"`
 	SavedAt time.Time `json:"saved_at"`
+	// ValueSave is the save that wrote the value, if later ones have only reported a step. Read it with SaveOfValue.
+	ValueSave *Save `json:"value_save,omitempty"`
 }
+
+// Save says who wrote a checkpoint's value, and when. By is "" for an operator. At is zero if no one has.
+type Save struct {
+	By string    `json:"by,omitempty"`
+	At time.Time `json:"at,omitzero"`
+}
+
+// SaveOfValue returns the save that wrote the checkpoint's value.
+func (c *Checkpoint) SaveOfValue() Save { return *cmp.Or(c.ValueSave, &Save{c.SavedBy, c.SavedAt}) }
 
 // Checkpoints is the table of checkpoints, keyed by group and subscription.
 type Checkpoints struct {

@@ -23,6 +23,8 @@ type Run struct {
 	RunState
 	// EndedAt is zero until the run has ended. After a crash, it is when the worker was last seen or connected.
 	EndedAt time.Time `json:"ended_at,omitzero"`
+	// Repeats is set if the run also stands for earlier ones that have failed in the same way.
+	Repeats *Repeats `json:"repeats,omitempty"`
 }
 
 // GivenToken returns the fencing token that the process got, or 0.
@@ -129,7 +131,7 @@ func newRuns() Runs {
 	t.bySubscription = addIndex(&t.Table, func(r *EntryRuns, keys *table.Keys) {
 		for i := range r.Runs {
 			run := &r.Runs[i]
-			keys.Add(run.Group, run.Subscription, descending(run.Token))
+			keys.Add(run.Group, run.Subscription, descending(run.place()))
 		}
 	})
 	t.byGroup = addIndex(&t.Table, func(r *EntryRuns, keys *table.Keys) {
@@ -173,18 +175,22 @@ func (t *Runs) Last(group string) *Run {
 // Of returns the runs that Newest yields.
 func (t *Runs) Of(group, sub string) []Run { return slices.Collect(t.Newest(group, sub)) }
 
-// Find looks up an ended run by its token.
-func (t *Runs) Find(group, sub string, token uint64) (newest Run, found bool) {
-	for name := range t.KeysUnder(t.bySubscription, group, sub, descending(token)) {
+// Find looks up an ended run by its token, or by that of the first run that it stands for.
+func (t *Runs) Find(group, sub string, token uint64) (_ Run, found bool) {
+	if name, stored := t.recordOf(group, sub, token); stored {
 		runs := t.Get(name).Runs
-		for i := range runs {
-			if runs[i].Token == token && runs[i].Subscription == sub && runs[i].Group == group {
-				newest = runs[i]
-				found = true
+		for i := range slices.Backward(runs) {
+			if runs[i].place() == token && runs[i].Subscription == sub && runs[i].Group == group {
+				return runs[i], true
 			}
 		}
 	}
-	return newest, found
+	return Run{}, false
+}
+
+// recordOf returns the name of the newest record with a run.
+func (t *Runs) recordOf(group, sub string, token uint64) (name string, found bool) {
+	return t.Span(t.bySubscription, group, sub, descending(token)).Last("\xff")
 }
 
 // newestSuperseded returns the token of a subscription's newest run that is beyond the RunsKept most recent ones, or 0.
@@ -199,23 +205,25 @@ func (t *Runs) newestSuperseded(group, sub string) uint64 {
 	return 0
 }
 
-// Superseded reports whether a record can be deleted, because each of its runs is beyond the RunsKept most recent runs
-// of its subscription.
-func (t *Runs) Superseded(r *EntryRuns) bool {
-	for i := range r.Runs {
-		if run := &r.Runs[i]; run.Token > t.newestSuperseded(run.Group, run.Subscription) {
-			return false
-		}
-	}
-	return true
+// Superseded reports whether a record exists, but is in no subscription's history: each of its runs was written again,
+// or is beyond the RunsKept most recent runs of its subscription.
+func (t *Runs) Superseded(name string) bool {
+	r := t.Get(name)
+	return r != nil && !slices.ContainsFunc(r.Runs, func(run Run) bool {
+		newest, _ := t.recordOf(run.Group, run.Subscription, run.place())
+		return newest == name && run.place() > t.newestSuperseded(run.Group, run.Subscription)
+	})
 }
 
 // EndRun adds a run to the history, or corrects one that is there.
 func (d *Draft) EndRun(run *Run) {
-	const fixedBytes = 250
+	const fixedBytes, repeatsBytes = 250, 110
 	d.endedRuns = append(d.endedRuns, *run)
 	d.runBytes += fixedBytes + len(run.Group) + len(run.Subscription) + len(run.ID) + len(run.Incarnation) +
 		len(run.Version) + len(run.Detail)
+	if run.Repeats != nil {
+		d.runBytes += repeatsBytes + len(run.Repeats.Detail)
+	}
 }
 
 // EndedRuns returns the runs that the ledger entry adds to the history.
@@ -229,9 +237,12 @@ func (d *Draft) recordRuns() {
 	put(d, &d.Runs.Table, SortableUint(d.Number), &EntryRuns{slices.Clone(d.endedRuns)})
 	for i := range d.endedRuns {
 		run := &d.endedRuns[i]
-		token := d.Runs.newestSuperseded(run.Group, run.Subscription)
-		for name := range d.Runs.KeysUnder(d.Runs.bySubscription, run.Group, run.Subscription, descending(token)) {
-			d.dirtyRuns.Insert(name)
+		for _, token := range []uint64{d.Runs.newestSuperseded(run.Group, run.Subscription), run.place()} {
+			for name := range d.Runs.KeysUnder(d.Runs.bySubscription, run.Group, run.Subscription, descending(token)) {
+				if name != SortableUint(d.Number) {
+					d.dirtyRuns.Insert(name)
+				}
+			}
 		}
 	}
 }

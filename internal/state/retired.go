@@ -14,6 +14,8 @@ func RetiredFields(family string) []string {
 		return []string{"topics.alarm", "topics.group"}
 	case "peer":
 		return []string{"outages_ns"}
+	case extensionPrefix + "watched-runs":
+		return []string{"sets.of_replacement"}
 	case extensionPrefix + "job":
 		return []string{"alarm_id"}
 	case extensionPrefix + "fleet":

@@ -21,7 +21,20 @@ type Assignment struct {
 	ExpiresAt     time.Time             `json:"expires_at"`
 	DeliveredAt   time.Time             `json:"delivered_at,omitzero"`
 	EndedAt       time.Time             `json:"ended_at,omitzero"`
+	EarlyEnd      EarlyEnd              `json:"early_end,omitempty"`
 }
+
+// EarlyEnd says why an assignment has expired before its time.
+type EarlyEnd string
+
+// The early ends.
+const (
+	AssignmentWithdrawn EarlyEnd = "withdrawn"
+	// AssignmentUnneeded means that its last orphan was dismissed or removed.
+	AssignmentUnneeded EarlyEnd = "unneeded"
+	// AssignmentAbandoned means that a plan made it, and its target has left.
+	AssignmentAbandoned EarlyEnd = "abandoned"
+)
 
 // Open reports whether the target peer may still accept the assignment.
 func (a *Assignment) Open() bool {

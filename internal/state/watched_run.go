@@ -55,8 +55,8 @@ type RunSet struct {
 	HeardAt time.Time `json:"heard_at,omitzero"`
 	// Replaced is true if another process has taken the instance id.
 	Replaced bool `json:"replaced,omitempty"`
-	// OfReplacement is true if the process stood in for a lost worker.
-	OfReplacement bool `json:"of_replacement,omitempty"`
+	// Waits is true if the runs have not begun, because the process has only waited for a replacement to stop.
+	Waits bool `json:"waits,omitempty"`
 	// Announced is true if the process has reported its own crash, with the intent health_failure.
 	Announced bool `json:"announced,omitempty"`
 	// Vanished is true if its heartbeats stopped before its drain had finished.
@@ -126,9 +126,8 @@ func (p *Peer) OpenRuns() RunSet {
 		subs = slices.Sorted(slices.Values(subs))
 	}
 	return RunSet{
-		OfReplacement: p.IsReplacement(),
-		Process:       model.Process{ID: p.ID, Incarnation: p.Incarnation}, Group: p.Group, Version: p.Version(),
-		Subscriptions: subs, Starts: p.runStarts(),
+		Process: model.Process{ID: p.ID, Incarnation: p.Incarnation}, Group: p.Group, Version: p.Version(),
+		Subscriptions: subs, Starts: p.runStarts(), Waits: p.Waits,
 	}
 }
 

@@ -105,7 +105,7 @@ func TestParseView_WrongAddressesNameTheParameter(t *testing.T) {
 		{"/?orphans=some", http.StatusBadRequest, "/orphans"},
 		{"/peers?sort=size", http.StatusBadRequest, "/sort: must be name, heartbeat, load or version"},
 		{"/peers?label=x", http.StatusBadRequest, "/label: must be name=value"},
-		{"/orphans?state=dead", http.StatusBadRequest, "/state: must be open, held, resolved or all"},
+		{"/orphans?state=dead", http.StatusBadRequest, "/state: must be open, held, resolved, dismissed or all"},
 		{"/orphans?cause=healthy", http.StatusBadRequest, "/cause: must be draining, terminated, stale or dropped"},
 		{"/orphans?work=fast", http.StatusBadRequest, "/work: must be still or moving"},
 		{"/orphans?claim=maybe", http.StatusBadRequest, "/claim: must be no or yes"},

@@ -16,12 +16,13 @@ import (
 // paramLost is the time that identifies a former value.
 const paramValue, paramLost = "value", "lost"
 
-// checkpointOf renders the checkpoint on a subscription's page, or nil if none was saved.
+// checkpointOf renders the checkpoint on a subscription's page, or nil if it is not placed and has none.
 func (p *screen) checkpointOf(x *query.Placement) node {
-	c := x.Checkpoint
-	if c == nil {
+	if x.Checkpoint == nil && !x.Placed {
 		return nil
 	}
+	c := cmp.Or(x.Checkpoint, &state.Checkpoint{})
+	save := c.SaveOfValue()
 	which := pairValue(x.Group, x.Subscription)
 	links := p.actionLink("Set", "set-checkpoint", paramSubscription, which)
 	if c.Value != "" {
@@ -30,8 +31,8 @@ func (p *screen) checkpointOf(x *query.Placement) node {
 	return section("Checkpoint",
 		pick(c.Value == "", block("text dim", "It has no value."), code([]byte(c.Value))),
 		views.Facts(
-			fact("Saved", p.clock(c.SavedAt)),
-			fact("By", cmp.Or(p.peerLink(c.Group, c.SavedBy), textf("an operator"))),
+			fact("Saved", p.clock(save.At)),
+			fact("By", when(!save.At.IsZero(), cmp.Or(p.peerLink(c.Group, save.By), textf("an operator")))),
 			fact("Period began", when(x.Step == nil, p.clock(c.SteppedAt))),
 		),
 		views.Buttons(links),
@@ -54,13 +55,13 @@ func (p *screen) formerValuesOf(x *query.Placement) node {
 	for _, f := range slices.SortedStableFunc(slices.Values(x.FormerValues), newestFirst) {
 		undo := p.actionLink("Bring back", "undo-checkpoint", paramSubscription, pairValue(x.Group, x.Subscription),
 			paramCause, string(f.Cause), paramLost, lostAtText(f))
-		rows = append(rows, views.Facts(
+		rows = append(rows, block("former", views.Facts(
 			fact(
 				formerCauseText(f.Cause),
 				span("long", name(cmp.Or(f.Value, "none"))),
 			),
 			fact("Lost", p.clock(f.LostAt)),
-		), views.Buttons(undo))
+		), views.Buttons(undo)))
 	}
 	return when(rows != nil, section("Former values", rows...))
 }
@@ -130,13 +131,7 @@ func (f *form) askUndoCheckpoint() (*confirmation, error) {
 	i := slices.IndexFunc(x.FormerValues, func(former *state.FormerCheckpoint) bool {
 		return string(former.Cause) == f.values.Get(paramCause) && lostAtText(former) == f.values.Get(paramLost)
 	})
-	if i < 0 && !f.posted {
-		return nil, notFoundError("former value")
-	}
 	undo := func(ctx context.Context, k model.SubscriptionKey) error {
-		if i < 0 {
-			return model.ErrNotFound
-		}
 		former := x.FormerValues[i]
 		changed, err := f.Service.UndoCheckpoints(ctx, k.Group, model.FormerFilter{
 			Pattern: k.Subscription, Cause: former.Cause, Earlier: former.Earlier, LostAt: former.LostAt,
@@ -145,7 +140,11 @@ func (f *form) askUndoCheckpoint() (*confirmation, error) {
 	}
 	q, err := f.askCheckpoint("Bring back", "Bring back a former checkpoint of {}?",
 		"Brought back a former checkpoint of %s", undo)
-	if err == nil && i >= 0 {
+	switch {
+	case err != nil:
+	case i < 0:
+		q.Blocked = "That value is no longer among the former ones. It was brought back, or has expired."
+	default:
 		former := x.FormerValues[i]
 		q.Facts = append(q.Facts, fact(formerCauseText(former.Cause), span("long", name(cmp.Or(former.Value, "none")))))
 	}

@@ -118,7 +118,7 @@ func (p *screen) drainRow(x *query.Peer) views.Row {
 		all(
 			span("big", p.drainTime(x)),
 			when(x.Overdue, views.Badge(peerStatus(x))),
-			subline(intentNote(x.Shutdown.Intent, false)),
+			subline(intentNote(x.Shutdown.Intent, x.Shutdown.HandsBack, false)),
 			rowActions(cancel, x.InstanceID),
 		),
 		all(

@@ -28,6 +28,10 @@ func (p *screen) wordingOf(e *model.Event) wording {
 		return wording{toneAttention, "{worker} passed its deadline, and may still be working."}
 	case e.Type == model.EventPeerTerminated && e.Data.Intent == model.IntentHealthFailure:
 		return wording{toneAttention, "{worker} crashed."}
+	case e.Data.HandsBack && e.Type == model.EventPeerDraining:
+		return wording{toneChanging, "{worker} began to hand {work} back."}
+	case e.Data.HandsBack:
+		return wording{toneGood, "{worker} handed {work} back."}
 	case e.Data.End == model.RunCrashed:
 		return wording{toneAttention, "{worker} {ending} while it ran {work}."}
 	case e.Data.CrashLoop:
@@ -96,7 +100,8 @@ func (p *screen) eventDetails(e *model.Event) node {
 	busy := e.Type != model.EventPeerTerminated && d.InFlightCount != nil && *d.InFlightCount > 0
 	return join(" · ", nodes(
 		p.inGroup(d.Group), when(!resolutionSaid, enumWords(d.Resolution)),
-		intentNote(d.Intent, e.Type == model.EventPeerTerminated), sentence(d.Reason),
+		when(!d.HandsBack && e.Type != model.EventOrphanResolved, intentNote(d.Intent, false, e.Type == model.EventPeerTerminated)),
+		sentence(d.Reason),
 		textf("version {}", shortVersion(d.Version)), sentence(d.Detail),
 		textf("on {}", firstFew(d.Peers, len(d.Peers), namesShown, shortLink)),
 		textf("incarnations {}", joinFirst(d.Incarnations, 2)),

@@ -16,6 +16,9 @@ const flagOverdue, flagStuck, flagFlapping = "overdue", "stuck", "flapping"
 // The values of paramWork select the orphans that no worker runs, or those that are still being handed over.
 const workStill, workMoving = "still", "moving"
 
+// stateDismissed selects the dismissed orphans whose subscriptions no worker runs.
+const stateDismissed = "dismissed"
+
 // selectField returns a select element from pairs of a value and a label. The first pair is the default.
 func selectField(name, label string, options ...string) views.Field {
 	f := views.Field{Name: name, Label: label}
@@ -56,7 +59,8 @@ func (v view) control(name string) views.Field {
 		return f("Type", typeOptions()...)
 	case paramState:
 		if v.route == "/orphans" {
-			return f("State", "", "Unresolved", "open", "", "held", "", "resolved", "", "all", "All states")
+			return f("State", "", "Unresolved", "open", "", "held", "", "resolved", "",
+				stateDismissed, "Dismissed, and not running", "all", "All states")
 		}
 		return f("State", "", "All", "pending", "", "delivered", "", "dead", "")
 	}
@@ -156,6 +160,8 @@ func (v view) orphanQuery() query.OrphanQuery {
 	case "":
 		q.State = unresolved()
 	case "all":
+	case stateDismissed:
+		q.Unattended = true
 	default:
 		q.State = []model.OrphanState{model.OrphanState(wanted)}
 	}

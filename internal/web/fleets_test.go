@@ -157,8 +157,8 @@ func TestFleet_AnOrderlyRolloutOfTwelvePodsIsNeverRed(t *testing.T) {
 		f.shows(
 			"/subscriptions/p3?group=orders",
 			"Running Runs on new3 Since 00:01:45",
-			"Earlier owners 1",
-			"old3 Stopped Resolved",
+			"Runs 2",
+			"after a gap of 2.0 s",
 		)
 	})
 }

@@ -71,6 +71,10 @@ func (p *screen) handover(events eventGroup, brief bool) (wording, model.Event) 
 	sum.Data.Uncovered = slices.Collect(maps.Keys(waiting))
 	sum.Data.By = events[0].Data.By
 	w := p.wordingOf(last)
+	if last.Data.HandsBack {
+		sum.Data.Subscriptions = last.Data.Subscriptions
+		return w, sum
+	}
 	if len(handed) > 0 && brief {
 		w.sentence = "{worker} handed over to {successor}."
 	} else if len(handed) > 0 {

@@ -122,7 +122,8 @@ func (p *screen) otherProblemLinks(shown string) node {
 	return all(
 		chip(levelStatus(worst).Key, p.at("/"), others, "1 more group needs attention",
 			"{} more groups need attention"),
-		chip(toneNeutral, p.inSameGroup("/subscriptions"), p.dismissed(""), "1 dismissed", "{} dismissed"),
+		chip(toneNeutral, p.inSameGroup("/orphans", paramState, stateDismissed), p.dismissed(""),
+			"1 dismissed", "{} dismissed"),
 		chip(toneAttention, p.inSameGroup("/elections"), p.countElections(model.ElectionExpired),
 			"1 election has no leader", "{} elections have no leader"),
 		chip(toneAttention, p.at("/webhooks"), p.Webhooks.Failing(), "1 webhook is failing", "{} webhooks are failing"),

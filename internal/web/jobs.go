@@ -45,7 +45,7 @@ func (m renderTime) runDue(job *query.Job) node {
 }
 
 // jobPage renders the page of a subscription that is a job's.
-func (p *screen) jobPage(job *query.Job, events node) []node {
+func (p *screen) jobPage(job *query.Job, incidents, events node) []node {
 	pair := pairValue(job.Group, job.Subscription)
 	var actions []views.Link
 	if job.Trouble != "" {
@@ -63,7 +63,7 @@ func (p *screen) jobPage(job *query.Job, events node) []node {
 			fact("Period", all(durationText(job.Within),
 				subline(pick(job.Declared, "from the workload", "from its runs")))),
 		))
-	return columns([]node{detail, p.jobRuns(job)}, events)
+	return columns([]node{detail, p.jobRuns(job), incidents}, events)
 }
 
 func (p *screen) jobRuns(job *query.Job) node {

@@ -16,8 +16,9 @@ func (p *screen) orphanList() []node {
 	list, err := p.Reader.Orphans(p.orphanQuery())
 	p.failed(err)
 	t := table(p, "orphans", "Orphans", orphanColumns(), list, p.orphanRow).
-		ifEmpty(p.emptyListText("No orphan matches.", "No open orphans.")).note(p.dismissedNote(p.get(paramInstance)))
-	if p.get(paramState) != string(model.OrphanResolved) && list.Total > 0 {
+		ifEmpty(p.emptyListText("No orphan matches.", "No open orphans.")).
+		note(when(p.get(paramState) != stateDismissed, p.dismissedNote(p.get(paramInstance))))
+	if shown := p.get(paramState); shown != string(model.OrphanResolved) && shown != stateDismissed && list.Total > 0 {
 		t.Bulk = p.bulkForm(paramOrphan, list.Total, "dismiss", "Dismiss")
 	}
 	claimable := func(o query.Orphan) bool {
@@ -94,7 +95,7 @@ func (p *screen) dismissed(instance string) int {
 }
 
 func (p *screen) dismissedNote(instance string) node {
-	return p.linkTo(p.inSameGroup("/subscriptions"),
+	return p.linkTo(p.inSameGroup("/orphans", paramState, stateDismissed, paramInstance, instance),
 		coloured(toneNeutral, plural(p.dismissed(instance), "1 dismissed subscription", "{} dismissed subscriptions")))
 }
 
@@ -103,6 +104,9 @@ func causeOf(o *query.Orphan) views.Status {
 }
 
 func orphanStatus(o *query.Orphan) views.Status {
+	if o.Resolution == model.ResolvedDismissed {
+		return status(toneNeutral, "Dismissed")
+	}
 	return pick(o.State == model.OrphanResolved, status(toneGood, "Resolved"), stateStatus(&o.Status))
 }
 
@@ -128,7 +132,7 @@ func (p *screen) orphanRow(o *query.Orphan) views.Row {
 		row(elementID("o", o.ID), all(p.subscriptionLink(o.Group, o.Subscription), p.inGroup(o.Group)),
 			views.Badge(orphanStatus(o)), p.orphanAge(o),
 			all(p.peerLink(o.Group, o.InstanceID),
-				subline(causeOf(o).Label, intentNote(o.Intent, o.Cause != model.StatusDraining), p.orphanDeadline(o))),
+				subline(causeOf(o).Label, intentNote(o.Intent, o.HandsBack, o.Cause != model.StatusDraining), p.orphanDeadline(o))),
 			all(p.orphanOutcome(o), p.orphanActions(o))),
 	)
 }
@@ -154,8 +158,11 @@ func (p *screen) orphanOutcome(o *query.Orphan) node {
 	case o.Resolution == model.ResolvedDismissed:
 		fate = all(coloured(toneGood, enumWords(o.Resolution)), textf("by {}", o.DismissedBy), p.ago(o.ResolvedAt),
 			subline(name(o.DismissReason)))
+	case o.Resolution == model.ResolvedTakenOver:
+		fate = all(coloured(toneGood, pick(o.HandsBack, "handed back", "taken over")),
+			textf(pick(o.HandsBack, "to {}", "by {}"), p.peerLink(o.Group, p.successorOf(o))), p.ago(o.ResolvedAt))
 	case o.State == model.OrphanResolved:
-		fate = all(coloured(toneGood, enumWords(o.Resolution)), p.ago(o.ResolvedAt), textf("now runs on {}", covered))
+		fate = all(coloured(toneGood, enumWords(o.Resolution)), p.ago(o.ResolvedAt))
 	case o.State == model.OrphanDelayed && p.hadClaims(o.Group):
 		fate = coloured(
 			toneAttention,

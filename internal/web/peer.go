@@ -34,7 +34,7 @@ func (p *screen) peer() []node {
 	subs := each(x.Subscriptions, func(s string) node { return p.subscriptionLink(x.Group, s) })
 	detail := views.Detail("peer", all(name(p.id), subline(name(x.Group))),
 		block("state", views.Badge(peerStatus(&x)), span("big", p.drainTime(&x)),
-			dim(intentNote(n.Intent, !isLeaving(&x))), span("", inFlightText(&x)), flags(&x)),
+			dim(intentNote(n.Intent, n.HandsBack, !isLeaving(&x))), span("", inFlightText(&x)), flags(&x)),
 		when(len(x.Refusals) > 0, banner("refusals", views.ToneWarn, textf("Fix this worker"),
 			join("; ", each(x.Refusals, func(r *state.RefusedMessage) node { return name(r.String()) })))),
 		when(len(x.Typos) > 0,
@@ -67,14 +67,15 @@ func (p *screen) withLabel(x *query.Peer, key string) view {
 	return p.at("/peers", paramGroup, x.Group, paramLabel, key+"="+x.Labels[key])
 }
 
-func (m renderTime) peerFacts(x *query.Peer) []views.Fact {
+func (p *screen) peerFacts(x *query.Peer) []views.Fact {
 	list := []views.Fact{
-		fact("Last heartbeat", cmp.Or(m.lastHeartbeat(x), textf("never"))), fact("First seen", m.clock(x.FirstSeen)),
-		fact("Incarnation", name(x.Incarnation)), fact("Last progress", m.age(x.ProgressAt)),
-		fact("Flapping until", when(x.Flapping, m.clock(x.FlappingUntil))), m.cordonFact(x),
+		fact("Last heartbeat", cmp.Or(p.lastHeartbeat(x), textf("never"))), fact("First seen", p.clock(x.FirstSeen)),
+		fact("Incarnation", name(x.Incarnation)), fact("Last progress", p.age(x.ProgressAt)),
+		fact("Flapping until", when(x.Flapping, p.clock(x.FlappingUntil))), p.cordonFact(x),
 	}
 	if x.Replacement != nil {
-		list = append(list, fact("Stands in for", name(x.Replacement.For)))
+		list = append(list, fact("Stands in for", span("long", join(", ", each(x.Replacement.Workers(),
+			func(id string) node { return p.peerLink(x.Group, id) })))))
 	}
 	if hb := x.LastHeartbeat; hb != nil {
 		list = append(
@@ -91,7 +92,7 @@ func (m renderTime) peerFacts(x *query.Peer) []views.Fact {
 		list = append(list, fact("Clock skew", signedDuration(*x.ClockSkew)))
 	}
 	if n := x.Shutdown; n != nil {
-		list = append(list, fact("Shutdown announced", m.clock(n.ReceivedAt)), fact("Deadline", m.clock(n.Deadline)))
+		list = append(list, fact("Shutdown announced", p.clock(n.ReceivedAt)), fact("Deadline", p.clock(n.Deadline)))
 	}
 	return list
 }

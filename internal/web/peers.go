@@ -134,7 +134,10 @@ func leavingStatus(st model.Status, intent model.Intent, due, overdue bool) view
 }
 
 // intentNote returns the reason for a shutdown, unless it is the usual one, or the word "crashed" beside it says it.
-func intentNote(intent model.Intent, hasEnded bool) node {
+func intentNote(intent model.Intent, handsBack, hasEnded bool) node {
+	if handsBack {
+		return nodeOf("hand-back")
+	}
 	if intent == model.IntentHealthFailure {
 		return when(!hasEnded, "crashing")
 	}
@@ -146,6 +149,7 @@ func flags(x *query.Peer) node {
 	return all(
 		span("flag", when(x.LastHeartbeat != nil && x.LastHeartbeat.IsLeader, "leader")),
 		span("flag", when(x.Replacement != nil, "replacement")),
+		span("flag", when(x.Waits, "waits for a hand-back")),
 		span("flag late", when(x.Stuck && x.Status != model.StatusHealthy, "stuck")),
 		span("flag late", when(x.Vanished, "vanished in its drain")),
 		span("flag late", when(x.Flapping, "flapping")), span("flag late", when(x.IDConflict, "id conflict")),

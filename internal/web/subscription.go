@@ -3,7 +3,6 @@ package web
 import (
 	"cmp"
 	"slices"
-	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/query"
@@ -16,33 +15,21 @@ func (p *screen) subscription() []node {
 	key := model.SubscriptionKey{Group: cmp.Or(p.group(), model.DefaultGroup), Subscription: p.id}
 	p.title = p.id
 	p.setView(p.set(paramGroup, key.Group))
-	former, err := p.Reader.Orphans(query.OrphanQuery{
-		Page: model.Page{Limit: orphansPerPage}, Group: key.Group, Subscription: p.id,
+	orphans, err := p.Reader.Orphans(query.OrphanQuery{
+		Page: model.Page{Limit: orphansPerPage}, Group: key.Group, Subscription: p.id, State: unresolved(),
 	})
 	p.failed(err)
+	runs := p.Reader.Runs(key)
 	s, err := p.Reader.Subscription(key)
 	x := cmp.Or(s.Placement, &query.Placement{})
 	only := eventFilter{subscription: p.id, types: pick(x.Placed, withoutOrphans, "")}
 	events := p.newestEvents(only, journalPerPage)
-	if err != nil && s.Placement == nil && former.Total+len(events) == 0 {
+	if err != nil && s.Placement == nil && s.Ended == nil && len(runs)+len(events) == 0 {
 		p.failed(nameNotFound(err, "subscription"))
 		return nil
 	}
 	if s.Job != nil {
-		return p.jobPage(s.Job, p.eventPanel(only, events))
-	}
-	st := stateStatus(&s.Status)
-	why := p.whyNotServed(&s)
-	if s.Placement == nil && s.Serving == 0 && former.Total > 0 {
-		switch last := &former.Items[0]; last.Resolution { //nolint:exhaustive // the others leave it to its workers
-		case model.ResolvedRetired:
-			st = status(toneNeutral, "Retired")
-			why = nil
-		case model.ResolvedDismissed:
-			st = status(toneNeutral, "Dismissed")
-			why = all(name(capitalise(model.DescribeDismissal(last.DismissedBy, last.DismissReason))),
-				subline(p.clock(last.ResolvedAt)))
-		}
+		return p.jobPage(s.Job, p.incidentsOf(key), p.eventPanel(only, events))
 	}
 	owner := ownerOf(&s)
 	detail := views.Detail(
@@ -50,15 +37,15 @@ func (p *screen) subscription() []node {
 		all(name(p.id), subline(p.groupLink(s.Group))),
 		block(
 			"state",
-			views.Badge(st),
+			views.Badge(subscriptionStatus(&s)),
 			when(x.Pause != nil && s.Serving > 0, span("flag late", "paused, but still running")),
 			span("", when(s.Status.State != health.Served, textf("for {}", p.age(s.Status.Since)))),
-			span("", why),
+			span("", p.whyNotServed(&s)),
 		),
 		views.Buttons(append(p.remediesOf(x), p.moveActions(x)...)),
 		views.Facts(
 			fact("Runs on", p.servedBy(&s)),
-			fact("Since", p.clock(ownedSince(&s, events))),
+			fact("Since", p.clock(s.RunningSince)),
 			fact(
 				"Last owner",
 				when(owner == "", p.peerLink(s.Group, x.Last)),
@@ -77,15 +64,7 @@ func (p *screen) subscription() []node {
 			section("Behind", p.lagOf(model.PeerKey{Group: s.Group, InstanceID: owner}))),
 		p.explanation(&s),
 	)
-	owners := tableExcerpt(p, "orphans", "Earlier owners", formerOwnerColumns(), former,
-		func(o *query.Orphan) views.Row {
-			return styleOrphanRow(
-				o,
-				row(elementID("o", o.ID), all(p.peerLink(o.Group, o.InstanceID), subline(causeOf(o).Label)),
-					views.Badge(orphanStatus(o)), p.clock(o.OpenedAt), all(p.orphanOutcome(o), p.orphanActions(o))),
-			)
-		})
-	history := all(p.runs(key), when(!x.Placed && former.Total > 0, owners))
+	history := all(when(!x.Placed && orphans.Total > 0, p.openOrphansOf(orphans)), p.runTable(runs), p.incidentsOf(key))
 	period, _ := p.period()
 	timeline := p.Reader.Timeline(key, period)
 	return columns(
@@ -94,13 +73,18 @@ func (p *screen) subscription() []node {
 	)
 }
 
-func formerOwnerColumns() []views.Column {
-	return []views.Column{
-		{Name: "Worker"},
+func (p *screen) openOrphansOf(orphans model.List[query.Orphan]) node {
+	layout := []views.Column{
+		{Name: "Left by"},
 		{Name: "Status", Width: views.WidthState},
-		{Name: "Left", Width: views.WidthWhen},
-		{Name: "What followed", Width: views.WidthOwner, Wide: true},
+		{Name: "Noticed", Width: views.WidthWhen},
+		{Name: "What follows", Width: views.WidthOwner, Wide: true},
 	}
+	return tableExcerpt(p, "orphans", "Open orphans", layout, orphans, func(o *query.Orphan) views.Row {
+		return styleOrphanRow(o, row(elementID("o", o.ID),
+			all(p.peerLink(o.Group, o.InstanceID), subline(causeOf(o).Label)),
+			views.Badge(orphanStatus(o)), p.clock(o.OpenedAt), all(p.orphanOutcome(o), p.orphanActions(o))))
+	})
 }
 
 // ownerOf returns the worker that runs a subscription, the first if there are several, or "".
@@ -109,27 +93,6 @@ func ownerOf(s *query.Subscription) string {
 		return s.ServedBy[0]
 	}
 	return cmp.Or(s.Leaving, &query.Peer{}).InstanceID
-}
-
-// ownedSince returns since when a subscription has had its owner, or zero if that is unknown. events must have the
-// newest first.
-func ownedSince(s *query.Subscription, events []query.JournalEntry) time.Time {
-	owner := ownerOf(s)
-	if x := s.Placement; x != nil && x.Phase == model.PhaseServing {
-		return x.Since
-	}
-	for i := range events {
-		e := &events[i].Event
-		joined := e.Data.InstanceID == owner && (e.Type == model.EventPeerJoined || e.Type == model.EventPeerRejoined)
-		tookOver := e.Type == model.EventOrphanResolved && e.Data.Resolution == model.ResolvedTakenOver
-		if tookOver && e.Data.Claimant != "" && e.Data.Claimant != owner {
-			break
-		}
-		if owner != "" && (joined || tookOver) {
-			return e.Timestamp
-		}
-	}
-	return time.Time{}
 }
 
 func (p *screen) lagOf(owner model.PeerKey) node {

@@ -7,6 +7,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/query"
 	"github.com/coordsvc/coordsvc/internal/rules/health"
+	"github.com/coordsvc/coordsvc/internal/state"
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
 
@@ -36,8 +37,8 @@ func (p *screen) subscriptions() []node {
 	t := table(p, "subscriptions", "Subscriptions", subscriptionColumns(), list,
 		func(s *query.Subscription) views.Row {
 			r := row(elementID("s", s.Group, s.Name), all(p.subscriptionLink(s.Group, s.Name), p.inGroup(s.Group)),
-				p.state(&s.Status), p.servedBy(s), p.whyNotServed(s))
-			r.Key = stateStatus(&s.Status).Key
+				pick(s.Ended == nil, p.state(&s.Status), views.Badge(subscriptionStatus(s))), p.servedBy(s), p.whyNotServed(s))
+			r.Key = subscriptionStatus(s).Key
 			r.Urgent = r.Key != toneGood && r.Key != toneNeutral
 			return r
 		})
@@ -84,9 +85,19 @@ func byUrgency(a, b query.Subscription) int {
 	return rank(&a.Status) - rank(&b.Status)
 }
 
+func subscriptionStatus(s *query.Subscription) views.Status {
+	if s.Ended != nil {
+		return status(toneNeutral, capitalise(string(s.Ended.Resolution)))
+	}
+	return stateStatus(&s.Status)
+}
+
 // whyNotServed renders why a subscription does not run. For watched work, it names the worker that has left it.
 func (p *screen) whyNotServed(s *query.Subscription) node {
-	switch o := s.Orphan; {
+	switch o, end := s.Orphan, s.Ended; {
+	case end != nil:
+		how := name(capitalise(model.DescribeDismissal(end.DismissedBy, end.DismissReason)))
+		return all(when(end.Resolution == model.ResolvedDismissed, how), subline(p.clock(end.ResolvedAt)))
 	case o != nil && (s.Placement == nil || !s.Placement.Placed):
 		return all(
 			sentence(s.Status.Cause),
@@ -99,8 +110,10 @@ func (p *screen) whyNotServed(s *query.Subscription) node {
 }
 
 func (p *screen) servedBy(s *query.Subscription) node {
-	if x := s.Leaving; x != nil && s.Serving == 0 {
-		return all(p.peerLink(s.Group, x.InstanceID), subline(p.drainTime(x)))
+	running := state.Without(s.ServedBy, s.Waiting)
+	waiting := subline(textf("{} waits for the hand-back", p.peerLinks(s.Group, s.Waiting, len(s.Waiting))))
+	if x := s.Leaving; x != nil && len(running) == 0 {
+		return all(p.peerLink(s.Group, x.InstanceID), subline(p.drainTime(x)), waiting)
 	}
-	return cmp.Or(p.peerLinks(s.Group, s.ServedBy, s.Serving), dim("none"))
+	return all(cmp.Or(p.peerLinks(s.Group, running, s.Serving-len(s.Waiting)), dim("none")), waiting)
 }

@@ -142,29 +142,3 @@ func (p *screen) runEnd(run *state.Run) node {
 	how := nodeOf(enumWords(run.End) + pick(run.End == model.RunMoved, " from", " on"))
 	return cmp.Or(textf("{} {}: {}", how, where, run.Detail), textf("{} {}", how, where))
 }
-
-// runs lists the runs of a subscription, the newest first.
-func (p *screen) runs(key model.SubscriptionKey) node {
-	runs := p.Reader.Runs(key)
-	return when(len(runs) > 0, tableExcerpt(p, "runs", "Runs", runColumns(), listOf(runs, len(runs)),
-		func(run *query.Run) views.Row {
-			ended := all(
-				coloured(pick(run.End.Bad(), toneAttention, ""),
-					cmp.Or(string(run.WorkerEnding()), enumWords(run.End))),
-				subline(name(run.Detail)),
-			)
-			id := elementID("run", decimal(run.Token), run.ID, run.Incarnation, run.GrantedAt.String())
-			return row(id, all(p.peerLink(run.Group, run.ID), subline(name(run.Version))),
-				p.clock(run.GrantedAt), p.clock(run.EndedAt), cmp.Or(ended, dim("open")), logsLink(run))
-		}))
-}
-
-func runColumns() []views.Column {
-	return []views.Column{
-		{Name: "Worker"},
-		{Name: "From", Width: views.WidthShare},
-		{Name: "Until", Width: views.WidthShare},
-		{Name: "End", Width: views.WidthOwner, Wide: true},
-		{Name: "Logs", Width: views.WidthLoad},
-	}
-}

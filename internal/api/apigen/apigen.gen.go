@@ -501,6 +501,10 @@ type Assignment struct {
 	// DeliveredAt When it was first delivered.
 	DeliveredAt *time.Time `json:"delivered_at"`
 
+	// EarlyEnd Why it is `expired` before its time: `withdrawn` by an operator, `unneeded` after a dismissal or a removal, or
+	// `abandoned` because its target has left. More may be added.
+	EarlyEnd *string `json:"early_end,omitempty"`
+
 	// EndedAt When it was acknowledged, covered or expired.
 	EndedAt *time.Time `json:"ended_at"`
 
@@ -2596,6 +2600,18 @@ type Remedied struct {
 	Skipped int `json:"skipped"`
 }
 
+// Repeats Present if a run also stands for those before it, which failed or crashed in the same way.
+type Repeats struct {
+	// Count The number of those runs, including the last.
+	Count int `json:"count"`
+
+	// FirstDetail The error of the first of them.
+	FirstDetail *string `json:"first_detail,omitempty"`
+
+	// FirstGrantedAt When the first of them began.
+	FirstGrantedAt time.Time `json:"first_granted_at"`
+}
+
 // ReplacementReply defines model for ReplacementReply.
 type ReplacementReply struct {
 	// Detail With `wait` and `exit`, the reason as a sentence.
@@ -2833,15 +2849,18 @@ type Run struct {
 	Detail *string `json:"detail"`
 
 	// End Null while it is open. The bad ends are `failed` and `crashed`. The others are `moved`, `drained`, `paused`,
-	// `removed`, `restarted`, `forced` and `cut_off`. If a process that seemed to have crashed returns, `cut_off`
-	// replaces `crashed`. More may be added.
+	// `handed_back`, `removed`, `restarted`, `forced` and `cut_off`. If a process that seemed to have crashed
+	// returns, `cut_off` replaces `crashed`. More may be added.
 	End *string `json:"end"`
 
 	// EndedAt Null while it is open. After a crash, it is when the worker was last seen or connected, or restarted.
 	EndedAt      *time.Time `json:"ended_at"`
 	FencingToken int64      `json:"fencing_token"`
 
-	// GrantedAt When the worker got the subscription.
+	// GapSeconds For how long no other run had been going when this one started, if that is known.
+	GapSeconds *float64 `json:"gap_seconds,omitempty"`
+
+	// GrantedAt When the worker got the subscription. If it has waited for a replacement, it is when that stopped.
 	GrantedAt  time.Time `json:"granted_at"`
 	InstanceID string    `json:"instance_id"`
 
@@ -2850,6 +2869,9 @@ type Run struct {
 
 	// ReadyAt Null if it has not started.
 	ReadyAt *time.Time `json:"ready_at"`
+
+	// Repeats Present if a run also stands for those before it, which failed or crashed in the same way.
+	Repeats *Repeats `json:"repeats,omitempty"`
 
 	// Version The worker's label `version`.
 	Version *string `json:"version"`
@@ -3993,6 +4015,9 @@ type PostHeldHeartbeatParams struct {
 type ListIncidentsParams struct {
 	// Group Only this group; all groups when absent.
 	Group *GroupFilter `form:"group,omitempty" json:"group,omitempty"`
+
+	// Subscription Only incidents about this subscription of `group`.
+	Subscription *string `form:"subscription,omitempty" json:"subscription,omitempty"`
 
 	// Open If true, only open incidents. If false, only those that have ended.
 	Open *bool `form:"open,omitempty" json:"open,omitempty"`
@@ -5562,6 +5587,13 @@ func (w *ServerInterfaceWrapper) ListIncidents(ctx echo.Context) error {
 	err = runtime.BindQueryParameterWithOptions("form", true, false, "group", ctx.QueryParams(), &params.Group, runtime.BindQueryParameterOptions{Type: "string", Format: ""})
 	if err != nil {
 		return echo.NewHTTPError(http.StatusBadRequest, fmt.Sprintf("Invalid format for parameter group: %s", err))
+	}
+
+	// ------------- Optional query parameter "subscription" -------------
+
+	err = runtime.BindQueryParameterWithOptions("form", true, false, "subscription", ctx.QueryParams(), &params.Subscription, runtime.BindQueryParameterOptions{Type: "string", Format: ""})
+	if err != nil {
+		return echo.NewHTTPError(http.StatusBadRequest, fmt.Sprintf("Invalid format for parameter subscription: %s", err))
 	}
 
 	// ------------- Optional query parameter "open" -------------

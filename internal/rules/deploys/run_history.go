@@ -15,8 +15,9 @@ func RunsOf(s *state.State, group, sub string) (runs []state.Run) {
 	sets := s.WatchedSetsOf(group, sub)
 	for i := range sets {
 		set := later.correct(s, &sets[i])
-		at, _ := slices.BinarySearch(set.Subscriptions, sub)
-		runs = append(runs, set.Run(at))
+		if at, _ := slices.BinarySearch(set.Subscriptions, sub); !set.Waits {
+			runs = append(runs, set.Run(at))
+		}
 	}
 	slices.SortStableFunc(runs, func(a, b state.Run) int { return b.GrantedAt.Compare(a.GrantedAt) })
 	return runs
@@ -101,11 +102,11 @@ func findHandovers(s *state.State, group string, unstored []state.RunSet, since,
 }
 
 func (r *recentRuns) collect(set *state.RunSet, i int) {
-	run := set.Run(i)
-	r.runs = append(r.runs, run)
-	if set.OfReplacement { // its successor reports the work first, and starts only when the replacement has stopped
+	if set.Waits {
 		return
 	}
+	run := set.Run(i)
+	r.runs = append(r.runs, run)
 	r.spans = append(r.spans, span{run.ReadyAt, model.Earlier(run.EndedAt, cmp.Or(set.HeardAt, run.EndedAt))})
 }
 

@@ -149,7 +149,7 @@ func (j *rolloutJudge) verdict() model.Judgement {
 		is(model.OutlookOnHold, "is on hold", j.describeProgress())
 		result.Parked = still >= parkedAfter
 	case missing != "":
-		is(model.OutlookWell, "goes on, but "+missing, j.describeProgress())
+		is(model.OutlookWell, "goes on, but "+missing, j.describeWorkers())
 	default:
 		is(model.OutlookWell, "is going well", j.describeProgress())
 	}
@@ -268,7 +268,7 @@ func (j *rolloutJudge) isComplete() bool {
 		j.now.Sub(j.failedStartAt) >= state.SteadyAfter && WhyNotComplete(j.s, j.Group, j.Version, j.now, j.heard) == ""
 }
 
-func (j *rolloutJudge) describeProgress() string {
+func (j *rolloutJudge) describeWorkers() string {
 	onVersion, all := j.s.Peers.CountWatched(j.Group, j.Version), j.s.Peers.CountWatched(j.Group)
 	workers := "workers"
 	if all == 1 {
@@ -283,6 +283,11 @@ func (j *rolloutJudge) describeProgress() string {
 	if p := j.s.Peers.AnyReplacement(j.Group); p != nil {
 		text += ", while the replacement " + p.ID + " still has work"
 	}
+	return text
+}
+
+func (j *rolloutJudge) describeProgress() string {
+	text := j.describeWorkers()
 	hasOthers := j.s.Peers.OtherAtWork(j.Group, j.Version, time.Time{}) != nil
 	switch missing := j.s.Tally(j.Group).Missing(); {
 	case missing == 1:

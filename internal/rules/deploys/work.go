@@ -134,4 +134,3 @@ func describeMissing(s *state.State, group string) string {
 	}
 	return ""
 }
-

@@ -199,7 +199,6 @@ func mostCommonStallCause(s *state.State, group string) (commonest string) {
 	return commonest
 }
 
-
 // withPartialCount appends "(n of them)" to a cause that applies to only some of the subscriptions.
 func withPartialCount(cause string, alike, all int) string {
 	if alike == all {

@@ -207,7 +207,7 @@ func emitStatus(d *state.Draft, t model.EventType, p *state.Peer, from model.Sta
 	}
 	if n := p.Drain; n != nil {
 		inFlight := n.InFlightCount
-		data.Intent = n.Intent
+		data.Intent, data.HandsBack = n.Intent, p.HandsBack()
 		data.Deadline = model.OptionalTime(n.Deadline)
 		data.InFlightCount = &inFlight
 		data.Metadata = n.Metadata

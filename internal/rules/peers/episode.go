@@ -43,7 +43,7 @@ func (r Rules) markDeparted(d *state.Draft, p *state.Peer, as model.Status, even
 		a.Version = p.Version()
 	}
 	if p.Drain != nil {
-		a.Intent = p.Drain.Intent
+		a.Intent, a.HandsBack = p.Drain.Intent, p.HandsBack()
 		a.Deadline = p.Drain.Deadline
 	}
 	p.EpisodeCount = a.Number
@@ -73,7 +73,7 @@ func (r Rules) markDeparted(d *state.Draft, p *state.Peer, as model.Status, even
 // the given subscriptions.
 func reviseEpisode(d *state.Draft, p *state.Peer, subs []string) {
 	p.Episode = cloneEpisode(p.Episode)
-	p.Episode.Intent = p.Drain.Intent
+	p.Episode.Intent, p.Episode.HandsBack = p.Drain.Intent, p.HandsBack()
 	p.Episode.Deadline = p.Drain.Deadline
 	found := addOrphans(d, p, subs)
 	putPeer(d, p)

@@ -73,8 +73,48 @@ func IsOffered(s *state.State, group, sub string) bool {
 
 // AwaitsReplacement reports whether a replacement may be working on a subscription that an ordinary worker reports.
 func AwaitsReplacement(s *state.State, hb *model.Heartbeat) bool {
-	return !hb.Replacement && s.Peers.AnyReplacement(hb.Group) != nil &&
-		slices.ContainsFunc(hb.Subscriptions, func(sub string) bool { return s.Peers.HasReplacement(hb.Group, sub) })
+	return !hb.Replacement && anyHasReplacement(s, hb.Group, hb.Subscriptions)
+}
+
+func anyHasReplacement(s *state.State, group string, subs []string) bool {
+	return s.Peers.AnyReplacement(group) != nil &&
+		slices.ContainsFunc(subs, func(sub string) bool { return s.Peers.HasReplacement(group, sub) })
+}
+
+// isWantedBack reports whether a peer is a replacement, and an ordinary worker reports, claims or offers some of its
+// work.
+func isWantedBack(s *state.State, p *state.Peer) bool {
+	return p.IsReplacement() && slices.ContainsFunc(slices.Concat(p.Serves, p.Reported), func(sub string) bool {
+		return s.Peers.OrdinaryOwner(p.Group, sub) != nil || s.Claims.LookUp(p.Group, sub).Active() ||
+			IsOffered(s, p.Group, sub)
+	})
+}
+
+// updateWaiting sets Waits in a peer's new record p, which may be nil. goOn is true if its process had runs already. A
+// replacement's change queues those who wait for it.
+func updateWaiting(d *state.Draft, old, p *state.Peer, goOn bool, end *state.ProcessEnd) {
+	switch {
+	case old.IsReplacement():
+		for _, sub := range slices.Concat(old.Serves, old.Reported) {
+			for _, next := range ordinaryOwners(&d.State, old.Group, sub, state.RunsKept) {
+				d.EnqueuePeer(next.Name(), nil)
+			}
+		}
+	case p == nil, p.IsReplacement():
+	case goOn, end.How == state.CameBack: // a process that was only cut off has never stopped
+		p.Waits = old.Waits
+	case p.MayHaveRuns():
+		p.Waits = anyHasReplacement(&d.State, p.Group, p.Serves)
+	}
+}
+
+// EndWaiting begins the runs of a worker whose replacements have stopped. p may be nil.
+func EndWaiting(d *state.Draft, p *state.Peer) {
+	if p != nil && p.Waits && p.Status == model.StatusHealthy && !anyHasReplacement(&d.State, p.Group, p.Serves) {
+		started := *p
+		started.Waits, started.RunStarts = false, state.RunStarts{First: d.Now.UTC()}
+		d.PutPeer(&started)
+	}
 }
 
 // ordinaryOwners returns up to limit healthy peers that serve a subscription, without the replacements.

@@ -9,8 +9,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// A watched run begins with the first heartbeat that names its subscription. Each write of a peer's record ends the
-// runs that the new record lacks.
+// A watched run begins with the first heartbeat that names its subscription, or when the replacement has stopped for
+// which its process has waited. Each write of a peer's record ends the runs that the new record lacks.
 //
 //	the process                                      the run ends                           as
 //	-----------------------------------------------  -------------------------------------  -------------------
@@ -22,7 +22,7 @@ import (
 //	stops naming the subscription                    at its previous heartbeat              moved, or removed
 //	loses its record                                 then                                   removed
 //
-//	* or as crashed, if the drain's intent is health_failure
+//	* or as crashed if the drain's intent is health_failure, and as handed_back if it is a replacement's hand-back
 
 // updateRuns records the runs that end with a change of a watched worker's record, and sets the start times of the runs
 // in p.
@@ -48,6 +48,7 @@ func updateRuns(d *state.Draft, old, p *state.Peer, end *state.ProcessEnd) {
 		p.RunStarts = state.StartsOf(after.Subscriptions,
 			func(sub string) time.Time { return cmp.Or(kept.Began(sub), change.At) })
 	}
+	updateWaiting(d, old, p, len(kept.Subscriptions) > 0, end)
 	ended := before.Subscriptions
 	if len(kept.Subscriptions) > 0 {
 		ended = slices.DeleteFunc(slices.Clone(ended), func(sub string) bool { return !after.Began(sub).IsZero() })
@@ -88,6 +89,9 @@ func endRuns(
 		set.EndedAt = d.Now
 	case end.How == state.EndedInOrder:
 		set.End = model.RunDrained
+		if old.HandsBack() || p.HandsBack() {
+			set.End = model.RunHandedBack
+		}
 		set.Vanished = p.Vanished()
 		set.EndedAt = endOfDrain(d, old, p)
 	case end.How == state.Crashed && (old.AnnouncedFailure() || p.AnnouncedFailure()):

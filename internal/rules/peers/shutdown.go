@@ -84,6 +84,7 @@ func (r Rules) ApplyShutdown(
 	}
 	drain.AfterTimeout = old.TimedOut() && !old.LastSeen.IsZero()
 	drain.StoppedAt = stoppedBefore(old, n)
+	drain.HandsBack = old.HandsBack() || old.Drain == nil && isWantedBack(&d.State, old)
 	p.Drain = drain
 	recordJobEnd(d, old, &p, n, outcome)
 	if finished {

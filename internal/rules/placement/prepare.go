@@ -117,7 +117,7 @@ func (o *placementUpdate) failPreparation(end model.RunEnd, reason string) {
 			Detail: model.TruncateDetail("while preparing: " + reason),
 		},
 	}
-	o.d.EndRun(&run)
+	o.store(run)
 	o.recordSetback(&run, o.NextReason)
 	if o.Streak > 0 { // the streak's runs must remain the last elements of BadRuns
 		return

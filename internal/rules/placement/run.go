@@ -44,8 +44,21 @@ func (o *placementUpdate) recordRun(endedAt time.Time) state.Run {
 		run.EndedAt.Sub(run.ReadyAt) >= failures.MinHealthyRun {
 		o.NewConfig = false
 	}
-	o.d.EndRun(&run)
+	o.store(run)
 	return run
+}
+
+// store adds an ended run to the history. A retry that fails like the run before it takes that run's place. The first
+// failure of a streak keeps its own, if that run had worked.
+func (o *placementUpdate) store(run state.Run) {
+	for previous := range o.d.Runs.Newest(o.Group, o.Subscription) {
+		isRetry := o.Streak > 2 || !run.Worked() && !previous.Worked() && (o.Streak == 2 || run.Preparation)
+		if run.End == model.RunFailed && isRetry && run.FailsLike(&previous) {
+			run.Absorb(&previous)
+		}
+		break
+	}
+	o.d.EndRun(&run)
 }
 
 // closeRun ends the current run, after its owner has stopped or the rules have given up waiting for it.
@@ -86,7 +99,7 @@ func ForgetRuns(d *state.Draft) {
 		d.ForgetRuns(cut)
 	}
 	for name := range state.WhileRoom(d, d.DirtyRuns()) {
-		if r := d.Runs.Get(name); r != nil && d.Runs.Superseded(r) {
+		if d.Runs.Superseded(name) {
 			d.ForgetRuns(state.Trim{Record: name, Whole: true})
 		}
 	}

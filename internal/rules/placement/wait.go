@@ -49,6 +49,8 @@ func (o *placementUpdate) endWaits(events *eventBatch) {
 	}
 	then := "It is retried."
 	switch {
+	case o.Pause != nil:
+		then = housekeeping
 	case o.Resting:
 		then = "Its rest ends."
 	case o.AwaitsReturn:

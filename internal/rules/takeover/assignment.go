@@ -37,16 +37,16 @@ func (r Rules) assign(d *state.Draft, id string, a *model.Assignment) *state.Ass
 
 // Acknowledge ends an assignment because its target has accepted it. Repeating the call changes nothing.
 func Acknowledge(d *state.Draft, id string) (*state.Assignment, error) {
-	return endOnRequest(d, id, model.AssignmentAcknowledged, model.EventAssignmentAcknowledged)
+	return endOnRequest(d, id, model.AssignmentAcknowledged, "")
 }
 
 // Withdraw lets an assignment expire at once. Repeating the call changes nothing.
 func Withdraw(d *state.Draft, id string) (*state.Assignment, error) {
-	return endOnRequest(d, id, model.AssignmentExpired, model.EventAssignmentExpired)
+	return endOnRequest(d, id, model.AssignmentExpired, state.AssignmentWithdrawn)
 }
 
 func endOnRequest(
-	d *state.Draft, id string, how model.AssignmentState, event model.EventType,
+	d *state.Draft, id string, how model.AssignmentState, early state.EarlyEnd,
 ) (*state.Assignment, error) {
 	a := d.Assignments.Get(id)
 	switch {
@@ -57,7 +57,7 @@ func endOnRequest(
 	case !a.Open():
 		return nil, model.ErrEnded
 	}
-	return endAssignment(d, a, how, event), nil
+	return endAssignment(d, a, how, early), nil
 }
 
 // WithdrawUnwanted takes the subscriptions of dismissed and removed orphans out of the open assignments. An assignment
@@ -82,7 +82,7 @@ func withdrawFrom(d *state.Draft, a *state.Assignment, sub string) {
 	switch {
 	case !a.Open():
 	case len(a.Subscriptions) == 1:
-		endAssignment(d, a, model.AssignmentExpired, model.EventAssignmentExpired)
+		endAssignment(d, a, model.AssignmentExpired, state.AssignmentUnneeded)
 	default:
 		rest := *a
 		rest.Subscriptions = slices.DeleteFunc(slices.Clone(a.Subscriptions), func(s string) bool { return s == sub })
@@ -110,12 +110,16 @@ func MarkDelivered(d *state.Draft, ids []string) (rest []string) {
 }
 
 func endAssignment(
-	d *state.Draft, a *state.Assignment, how model.AssignmentState, event model.EventType,
+	d *state.Draft, a *state.Assignment, how model.AssignmentState, early state.EarlyEnd,
 ) *state.Assignment {
 	ended := *a
-	ended.State = how
+	ended.State, ended.EarlyEnd = how, early
 	ended.EndedAt = d.Now.UTC()
 	d.PutAssignment(&ended)
+	event := model.EventAssignmentAcknowledged
+	if how == model.AssignmentExpired {
+		event = model.EventAssignmentExpired
+	}
 	emitAssignment(d, &ended, event)
 	return &ended
 }
@@ -140,7 +144,7 @@ func CompleteAssignments(d *state.Draft, p *state.Peer) {
 		}
 		a := d.Assignments.Get(id)
 		if !slices.ContainsFunc(a.Subscriptions, func(s string) bool { return !slices.Contains(p.Serves, s) }) {
-			endAssignment(d, a, model.AssignmentCovered, model.EventAssignmentAcknowledged)
+			endAssignment(d, a, model.AssignmentCovered, "")
 		}
 	}
 }
@@ -158,7 +162,7 @@ func ExpirePlanned(d *state.Draft, name string, p *state.Peer) {
 			return
 		}
 		if a := d.Assignments.Get(id); a.Source == model.PlanSource {
-			endAssignment(d, a, model.AssignmentExpired, model.EventAssignmentExpired)
+			endAssignment(d, a, model.AssignmentExpired, state.AssignmentAbandoned)
 		}
 	}
 }
@@ -166,6 +170,6 @@ func ExpirePlanned(d *state.Draft, name string, p *state.Peer) {
 // ExpireAssignments ends the assignments that their targets have not accepted in time.
 func ExpireAssignments(d *state.Draft) {
 	for a := range state.WhileRoom(d, d.Assignments.Expired(d.Now)) {
-		endAssignment(d, a, model.AssignmentExpired, model.EventAssignmentExpired)
+		endAssignment(d, a, model.AssignmentExpired, "")
 	}
 }

@@ -2,6 +2,7 @@ package takeover
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
@@ -37,12 +38,29 @@ func (r Rules) Replace(d *state.Draft, k model.PeerKey, subs []string) (model.Re
 		return decision, err
 	}
 	former := d.Peers.OrphanOwner(k.Group, decision.Subscriptions[0])
-	as := state.Replacement{For: former.ID, Number: d.Number}
-	if former.IsReplacement() {
-		as.For = former.Replacement.For
-		as.AfterFailure = former.AnnouncedFailure() || crashedEarly(former)
+	lost := lostWorkersOf(d, k.Group, decision.Subscriptions)
+	as := state.Replacement{
+		For: lost[0], AlsoFor: lost[1:], Number: d.Number,
+		AfterFailure: former.IsReplacement() && (former.AnnouncedFailure() || crashedEarly(former)),
 	}
 	return decision, r.peers().StartReplacement(d, k, decision.Subscriptions, as)
+}
+
+// lostWorkersOf returns the first few ordinary workers that had some orphaned subscriptions last.
+func lostWorkersOf(d *state.Draft, group string, subs []string) (ids []string) {
+	const named = 10
+	for _, sub := range subs {
+		former := d.Peers.OrphanOwner(group, sub)
+		if former.IsReplacement() {
+			ids = append(ids, state.Without(former.Replacement.Workers(), ids)...)
+		} else if !slices.Contains(ids, former.ID) {
+			ids = append(ids, former.ID)
+		}
+		if len(ids) >= named {
+			return ids[:named]
+		}
+	}
+	return ids
 }
 
 // decideReplacement says what a replacement should do about some subscriptions.

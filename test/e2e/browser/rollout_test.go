@@ -99,7 +99,7 @@ func TestAGroupsPageShowsARolloutOf40PodsOnALaptop(t *testing.T) {
 	b.open(s.url("/groups/default"))
 	s.rollOut()
 	b.says("#part-rollout", "9 without a worker")
-	b.says("#part-rollout", "is going well")
+	b.says("#part-rollout", "goes on, but 9 subscriptions are without a worker")
 	b.showsWithoutScrolling("#part-chart", "#part-workers", "#part-leaving li:nth-child(10)",
 		"#part-orphans li:nth-child(3)")
 	assert.True(t, eval[bool](b, `[...document.querySelectorAll("#part-leaving .who a")]
