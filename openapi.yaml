@@ -3850,6 +3850,11 @@ paths:
           description: Only changes to an object with this name or id.
           schema: {type: string}
           example: worker-3
+        - name: q
+          in: query
+          description: Only changes with each of these words, in whole or in part and in any case. Of a list, only the items that came or went count.
+          schema: {type: string}
+          example: ann invoices
         - name: since
           in: query
           description: Only changes from this time on, in the form of RFC 3339.
@@ -7373,6 +7378,7 @@ components:
       properties:
         kind: {type: string, description: 'Such as `workload`, `subscription`, `peer` or `webhook`. More may be added.'}
         name: {type: string, description: 'The object''s name or id.'}
+        label: {type: string, description: 'Says which object it is, if `name` is only an id.'}
         before:
           type: object
           nullable: true

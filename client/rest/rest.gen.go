@@ -573,6 +573,9 @@ type AuditChange struct {
 	// Kind Such as `workload`, `subscription`, `peer` or `webhook`. More may be added.
 	Kind string `json:"kind"`
 
+	// Label Says which object it is, if `name` is only an id.
+	Label *string `json:"label,omitempty"`
+
 	// Name The object's name or id.
 	Name string `json:"name"`
 
@@ -1042,10 +1045,13 @@ type EventData struct {
 	End *string `json:"end,omitempty"`
 
 	// Epoch The term of the leader that emitted the event.
-	Epoch        int64      `json:"epoch"`
-	FencingToken *int64     `json:"fencing_token,omitempty"`
-	Group        *string    `json:"group,omitempty"`
-	HeldUntil    *time.Time `json:"held_until,omitempty"`
+	Epoch        int64   `json:"epoch"`
+	FencingToken *int64  `json:"fencing_token,omitempty"`
+	Group        *string `json:"group,omitempty"`
+
+	// HandsBack True if the worker is a replacement, and stops for an ordinary worker.
+	HandsBack *bool      `json:"hands_back,omitempty"`
+	HeldUntil *time.Time `json:"held_until,omitempty"`
 
 	// Identity In `leader.changed`.
 	Identity      *string `json:"identity,omitempty"`
@@ -3837,6 +3843,9 @@ type ListAuditParams struct {
 
 	// Name Only changes to an object with this name or id.
 	Name *string `form:"name,omitempty" json:"name,omitempty"`
+
+	// Q Only changes with each of these words, in whole or in part and in any case. Of a list, only the items that came or went count.
+	Q *string `form:"q,omitempty" json:"q,omitempty"`
 
 	// Since Only changes from this time on, in the form of RFC 3339.
 	Since *string `form:"since,omitempty" json:"since,omitempty"`
@@ -9235,6 +9244,18 @@ func NewListAuditRequest(server string, params *ListAuditParams) (*http.Request,
 		if params.Name != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "name", *params.Name, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Q != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "q", *params.Q, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
 				return nil, err
 			} else {
 				for _, qp := range strings.Split(queryFrag, "&") {

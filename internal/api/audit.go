@@ -38,7 +38,7 @@ func (h *handlers) ListAudit(
 	var wrong wire.Fields
 	q := query.AuditQuery{
 		Page: page(p.Limit, p.Cursor), Group: wire.Value(p.Group), By: wire.Value(p.By), Address: wire.Value(p.Address),
-		Action: wire.Value(p.Action), Name: wire.Value(p.Name),
+		Action: wire.Value(p.Action), Name: wire.Value(p.Name), Q: wire.Value(p.Q),
 		Since: wrong.Time("/since", restorePlusSign(p.Since)), Until: wrong.Time("/until", restorePlusSign(p.Until)),
 	}
 	if err := wrong.Err(); err != nil {
@@ -68,6 +68,7 @@ func auditRecord(r state.AuditRecord) apigen.AuditRecord {
 func auditChange(c model.Change) apigen.AuditChange {
 	return apigen.AuditChange{
 		Kind: c.Kind, Name: c.Name, Before: objectOrNull(c.Before), After: objectOrNull(c.After), Partial: c.Partial,
+Label: orNull(c.Label),
 	}
 }
 

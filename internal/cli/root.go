@@ -71,7 +71,7 @@ failing · 7 status --check found a problem. The agent exits with its program's 
 	addSection(root, runSection, serveCommand(s, build), demoCommand(s, build), agentCommand(s), heartbeatCommand(s),
 		shutdownCommand(s), workerCheckCommand(s, build))
 	addSection(root, "Watch", statusCommand(s), groupsCommand(s), workersCommand(s), orphansCommand(s),
-		alarmsCommand(s), incidentsCommand(s), rolloutsCommand(s), eventsCommand(s))
+		alarmsCommand(s), incidentsCommand(s), rolloutsCommand(s), eventsCommand(s), auditCommand(s))
 	addSection(root, "Operate", applyCommand(s), workloadCommand(s), drainCommand(s), cordonCommand(s),
 		uncordonCommand(s), silenceCommand(s))
 	addSection(root, "Administer", webhookCommand(s), tokenCommand(s), storeCommand(s), configCommand(s),

@@ -34,6 +34,8 @@ const (
 type Change struct {
 	Kind   string          `json:"kind"`
 	Name   string          `json:"name"`
+	// Label says which object it is, if Name is only an id.
+	Label string `json:"label,omitempty"`
 	Before json.RawMessage `json:"before,omitempty"`
 	After  json.RawMessage `json:"after,omitempty"`
 	// Partial is true if a long list or all fields were left out.

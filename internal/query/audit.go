@@ -2,7 +2,6 @@ package query
 
 import (
 	"cmp"
-	"encoding/json"
 	"slices"
 	"strings"
 	"time"
@@ -48,22 +47,37 @@ func (q *AuditQuery) matches(r *state.AuditRecord) bool {
 		!q.Until.IsZero() && !r.At.Before(q.Until):
 		return false
 	}
-	return !slices.ContainsFunc(strings.Fields(q.Q), func(word string) bool { return !mentions(r, word) })
+	return q.Q == "" || searchFor(q.Q).finds(textOf(r))
 }
 
-// mentions reports whether a record has a word. The word may be copied from a row, such as "reason: old → new".
-func mentions(r *state.AuditRecord, word string) bool {
-	word = strings.Trim(word, ":→")
-	heading := strings.Join([]string{cmp.Or(r.By, "no token"), r.Address, r.Action, r.Group, string(r.Via)}, "\n")
-	return containsFold(heading, word) ||
-		slices.ContainsFunc(r.Changes, func(c model.Change) bool { return changeMentions(&c, word) })
-}
-
-// changeMentions searches a change's object, and the names and values of its fields.
-func changeMentions(c *model.Change, text string) bool {
-	if containsFold(c.Kind+" "+c.Name, text) {
-		return true
+// textOf returns what the row of a record says, and the ids of its objects.
+func textOf(r *state.AuditRecord) string {
+	parts := []string{cmp.Or(r.By, "no token"), r.Address, r.Action, r.Group, string(r.Via)}
+	for i := range r.Changes {
+		parts = append(parts, textOfChange(&r.Changes[i]))
 	}
-	inJSON, _ := json.Marshal(text) // a string cannot fail
-	return containsFold(string(c.Before)+"\n"+string(c.After), string(inJSON[1:len(inJSON)-1]))
+	return strings.Join(parts, "\n")
+}
+
+func textOfChange(c *model.Change) string {
+	parts := []string{c.Kind, c.Name, c.Label, c.Verb()}
+	for _, f := range c.Fields() {
+		parts = append(parts, f.Field, strings.ReplaceAll(f.Field, " ", "_"), f.Text)
+	}
+	return strings.Join(parts, "\n")
+}
+
+// FoundFirst moves the changes with most of a search's words to the front, because a row shows only the first few.
+func FoundFirst(changes []model.Change, q string) []model.Change {
+	words := searchFor(q)
+	if words == nil {
+		return changes
+	}
+	byMisses := make([][]model.Change, len(words)+1)
+	for i := range changes {
+		text := textOfChange(&changes[i])
+		missing := slices.DeleteFunc(slices.Clone(words), func(word string) bool { return search{word}.finds(text) })
+		byMisses[len(missing)] = append(byMisses[len(missing)], changes[i])
+	}
+	return slices.Concat(byMisses...)
 }

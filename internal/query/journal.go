@@ -59,8 +59,8 @@ type EventQuery struct {
 	Types      []string
 	Group      string
 	InstanceID string
-	// Q matches a substring of the instance id, ignoring case. In Reader.Events, it also matches any whole value of the
-	// payload, and is ignored if Subscription is set.
+	// Q matches a substring of the instance id, ignoring case. In Reader.Events, it has words that the event must all
+	// say, as in AuditQuery.
 	Q string
 	// Subscription keeps only the events that name this subscription. Matches ignores it: see SubscriptionFilter.
 	Subscription string
@@ -106,11 +106,8 @@ func (rd *Reader) Events(q EventQuery) (model.List[JournalEntry], error) {
 	groups := selectedGroups(v, q.Team, q.Group)
 	selected := v.Events.Select(groups, q.InstanceID, q.MatchesType).Between(q.Since, q.Until)
 	searches := q.Q+q.Subscription != ""
-	found := eventSearch(q.Q)
-	if q.Subscription != "" {
-		names := SubscriptionFilter(q.Subscription)
-		found = func(e *state.Event) bool { return names(e.JSON) }
-	}
+	words, names := searchFor(q.Q), SubscriptionFilter(q.Subscription)
+	found := func(e *state.Event) bool { return names(e.JSON) && (words == nil || words.findsInEvent(e.JSON)) }
 	list.Partial = searches && selected.Len > MaxExamined
 	q.Q = "" // found applies the search, so Matches must not apply it again
 	if !searches {
@@ -161,14 +158,6 @@ func matchingEvents(
 	}
 }
 
-// eventSearch returns a filter for events whose instance id contains text, or whose payload has text as a whole value.
-func eventSearch(text string) func(*state.Event) bool {
-	quoted, _ := json.Marshal(text) //nolint:errchkjson // a string
-	key := slices.Concat(quoted, []byte(":"))
-	return func(e *state.Event) bool {
-		return containsFold(e.InstanceID, text) || bytes.Count(e.JSON, quoted) > bytes.Count(e.JSON, key)
-	}
-}
 
 // SubscriptionFilter returns a filter for the JSON of events that name a subscription. It looks only at the
 // subscription fields, because a group often has the same name. With an empty name, every event passes.

@@ -34,7 +34,7 @@ func (r *AuditRecord) size() int {
 	const perRecord, perChange = 1 << 10, 100
 	size := perRecord
 	for _, c := range r.Changes {
-		size += perChange + len(c.Name) + len(c.Before) + len(c.After)
+		size += perChange + len(c.Name) + len(c.Label) + len(c.Before) + len(c.After)
 	}
 	for _, group := range r.WebhookGroups {
 		size += len(group)

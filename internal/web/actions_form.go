@@ -68,7 +68,7 @@ func readForm(w http.ResponseWriter, p *screen, name string) (*form, error) {
 // objectFields returns the form's fields that identify an action's objects.
 func objectFields(values url.Values) view {
 	v := view{params: url.Values{}}
-	for _, name := range append(filterParams(), paramPeer, paramOrphan, paramSubscription, paramWebhook, paramMessage,
+	for _, name := range append(filterParams(), paramPeer, paramOrphan, paramWebhook, paramMessage,
 		paramPlan, paramAssignment, paramSilence, paramAll, paramTime, paramLost, paramIncident) {
 		if values.Get(name) != "" {
 			v.params[name] = values[name]

@@ -2,10 +2,6 @@ package web
 
 import (
 	"cmp"
-	"encoding/json"
-	"maps"
-	"slices"
-	"strings"
 
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/query"
@@ -20,8 +16,8 @@ func (p *screen) audit() []node {
 	list, err := p.Reader.Audit(query.AuditQuery{Page: p.page(auditPerPage), Group: p.group(), Q: p.get(paramQ)})
 	p.failed(err)
 	t := table(p, "audit", "Changes by operators", auditColumns(), list, func(r *state.AuditRecord) views.Row {
-		shown := r.Changes[:min(len(r.Changes), namesShown)]
-		more := plural(len(r.Changes)-len(shown), "1 more is in GET /v1/audit.", "{} more are in GET /v1/audit.")
+		shown := query.FoundFirst(r.Changes, p.get(paramQ))[:min(len(r.Changes), namesShown)]
+		more := plural(len(r.Changes)-len(shown), "and 1 more change", "and {} more changes")
 		nameless := dim(pick(r.Via == model.ViaFile, "unknown", "no token"))
 		return row(elementID("au", r.ID), all(span("name", r.Action), p.inGroup(r.Group)),
 			all(cmp.Or(name(r.By), nameless), subline(textf("{} from {}", string(r.Via), r.Address))),
@@ -42,34 +38,12 @@ func auditColumns() []views.Column {
 	}
 }
 
-// changeText renders one change of the audit: the object, and each field with its old and new value.
+// changeText renders one change of the audit: the object, and how each field has changed.
 func changeText(c model.Change) node {
-	var before, after map[string]json.RawMessage
-	_ = json.Unmarshal(c.Before, &before) // a new object has none
-	_ = json.Unmarshal(c.After, &after)
-	lines := []any{
-		c.Kind, span("name", name(c.Name)),
-		when(before == nil && after != nil, dim("created")), when(before != nil && after == nil, dim("deleted")),
-		when(c.Partial, dim("shown in part")),
-	}
-	for _, field := range slices.Sorted(maps.Keys(pick(after == nil, before, after))) {
-		values := join(" → ", nodes(valueText(before[field]), valueText(after[field])))
-		lines = append(lines, subline(textf("{}: {}", enumWords(field), values)))
-	}
-	return block("", all(lines...))
+	fields := each(c.Fields(), func(f model.FieldChange) node { return subline(textf("{}: {}", f.Field, f.Text)) })
+	return block("", all(changedObject(&c), when(c.Partial, dim("shown in part")), join(" ", fields)))
 }
 
-// valueText renders a JSON value, and a string without its quotes.
-func valueText(value json.RawMessage) node {
-	text := withoutHTMLEscapes(value)
-	if json.Unmarshal(value, &text) == nil && (text == "" || text == "null") {
-		text = "none"
-	}
-	return name(text)
-}
+func changedObject(c *model.Change) node { return all(c.Kind, span("name", name(c.Title())), dim(c.Verb())) }
 
-// withoutHTMLEscapes reverses encoding/json's escaping of <, > and &. The first replacement keeps an escaped backslash
-// from being misread.
-func withoutHTMLEscapes(value json.RawMessage) string {
-	return strings.NewReplacer(`\\`, `\\`, `\u003c`, "<", `\u003e`, ">", `\u0026`, "&").Replace(string(value))
-}
+

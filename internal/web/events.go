@@ -17,7 +17,8 @@ func (p *screen) journal() []node {
 	period, fault := p.period()
 	list, err := p.Reader.Events(query.EventQuery{
 		Page: p.page(journalPerPage), Group: p.group(), Q: p.get(paramQ), InstanceID: p.get(paramInstance),
-		Types: strings.Fields(p.get(paramType)), Since: period.From, Until: period.To,
+		Subscription: p.get(paramSubscription),
+Types: strings.Fields(p.get(paramType)), Since: period.From, Until: period.To,
 	})
 	p.failed(err)
 	rows := model.List[eventGroup]{
@@ -27,7 +28,7 @@ func (p *screen) journal() []node {
 	t.Count = partOf(len(list.Items), list.Total)
 	t.Title = all(t.Title, dim(textf("from {}", p.clock(period.From)), textf("to {}", p.clock(period.To))))
 	return []node{
-		p.filter("Search workers or subscriptions", paramType, paramFrom, paramTo), periodError(fault),
+		p.filter("Search workers, subscriptions, types and reasons", paramType, paramFrom, paramTo), periodError(fault),
 		t.ifEmpty(p.emptyListText("No event matches.", "No events in the journal.")),
 	}
 }
@@ -66,7 +67,8 @@ func (p *screen) eventPanel(only eventFilter, events []query.JournalEntry) node 
 	t := tableExcerpt(p, "events", cmp.Or(only.title, "Recent events"), nil, rows, p.briefEventRow)
 	t.Count = ""
 	if len(events) > 0 {
-		journal := p.at("/events", paramGroup, p.groupOf(only), paramInstance, only.instance, paramQ, only.subscription)
+		journal := p.at("/events", paramGroup, p.groupOf(only), paramInstance, only.instance,
+paramSubscription, only.subscription)
 		t.links(p.to("journal", journal))
 	}
 	return t.ifEmpty(cmp.Or(only.none, "No events in the journal."))

@@ -100,20 +100,22 @@ func withSelected(f views.Field, value string) views.Field {
 
 const searchPeers = "Search workers, subscriptions or labels"
 
-// filter renders the search form above a list. A filter by label or worker appears as a removable chip.
+// filter renders the search form above a list. A filter by label, worker or subscription appears as a removable chip.
 func (p *screen) filter(placeholder string, controls ...string) node {
 	f := views.Filter{Action: p.BasePath + p.route, Q: p.get(paramQ), Placeholder: placeholder}
 	keep := p.with(paramQ, "")
-	for _, name := range controls {
-		field := pick(name == paramGroup, p.groupField(paramGroup, "All groups"), p.control(name))
-		f.Fields = append(f.Fields, withSelected(field, p.get(name)))
-		keep = keep.set(name, "")
+	for _, param := range controls {
+		field := pick(param == paramGroup, p.groupField(paramGroup, "All groups"), p.control(param))
+		f.Fields = append(f.Fields, withSelected(field, p.get(param)))
+		keep = keep.set(param, "")
 	}
 	f.Keep = keep.hidden()
 	f.Clear = pick(p.filtered(), p.url(p.unfiltered()), "")
-	chip := pick(p.has(paramLabel), paramLabel, paramInstance)
-	f.Chip = textf(pick(p.has(paramLabel), "Label {}", "Worker {}"), p.get(chip))
-	f.Without = p.url(p.with(chip, ""))
+	for _, chip := range [][2]string{{paramSubscription, "Subscription"}, {paramInstance, "Worker"}, {paramLabel, "Label"}} {
+		if param, label := chip[0], chip[1]; p.has(param) {
+			f.Chip, f.Without = all(label, name(p.get(param))), p.url(p.with(param, ""))
+		}
+	}
 	return views.FilterForm(f)
 }
 

@@ -215,8 +215,8 @@ func (p *screen) operatorMoments(r *query.Incident) (moments []moment, unlisted 
 
 // briefChange leaves out the fields of an object that was created or deleted, most of which are defaults.
 func briefChange(c model.Change) node {
-	if (c.Before == nil) == (c.After == nil) || c.Kind == "silence" {
+	if c.Verb() == "" || c.Kind == "silence" {
 		return changeText(c)
 	}
-	return block("", all(c.Kind, span("name", name(c.Name)), dim(pick(c.Before == nil, "created", "deleted"))))
+	return block("", changedObject(&c))
 }

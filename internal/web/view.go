@@ -35,7 +35,7 @@ type view struct {
 func filterParams() []string {
 	return []string{
 		paramGroup, paramQ, paramStatus, paramFlag, paramLabel, paramType, paramInstance, paramState, paramClaim,
-		paramCause, paramWork, paramFrom, paramTo,
+		paramCause, paramWork, paramFrom, paramTo, paramSubscription,
 	}
 }
 

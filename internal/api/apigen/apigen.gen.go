@@ -574,6 +574,9 @@ type AuditChange struct {
 	// Kind Such as `workload`, `subscription`, `peer` or `webhook`. More may be added.
 	Kind string `json:"kind"`
 
+	// Label Says which object it is, if `name` is only an id.
+	Label *string `json:"label,omitempty"`
+
 	// Name The object's name or id.
 	Name string `json:"name"`
 
@@ -1043,10 +1046,13 @@ type EventData struct {
 	End *string `json:"end,omitempty"`
 
 	// Epoch The term of the leader that emitted the event.
-	Epoch        int64      `json:"epoch"`
-	FencingToken *int64     `json:"fencing_token,omitempty"`
-	Group        *string    `json:"group,omitempty"`
-	HeldUntil    *time.Time `json:"held_until,omitempty"`
+	Epoch        int64   `json:"epoch"`
+	FencingToken *int64  `json:"fencing_token,omitempty"`
+	Group        *string `json:"group,omitempty"`
+
+	// HandsBack True if the worker is a replacement, and stops for an ordinary worker.
+	HandsBack *bool      `json:"hands_back,omitempty"`
+	HeldUntil *time.Time `json:"held_until,omitempty"`
 
 	// Identity In `leader.changed`.
 	Identity      *string `json:"identity,omitempty"`
@@ -3848,6 +3854,9 @@ type ListAuditParams struct {
 	// Name Only changes to an object with this name or id.
 	Name *string `form:"name,omitempty" json:"name,omitempty"`
 
+	// Q Only changes with each of these words, in whole or in part and in any case. Of a list, only the items that came or went count.
+	Q *string `form:"q,omitempty" json:"q,omitempty"`
+
 	// Since Only changes from this time on, in the form of RFC 3339.
 	Since *string `form:"since,omitempty" json:"since,omitempty"`
 
@@ -4962,6 +4971,13 @@ func (w *ServerInterfaceWrapper) ListAudit(ctx echo.Context) error {
 	err = runtime.BindQueryParameterWithOptions("form", true, false, "name", ctx.QueryParams(), &params.Name, runtime.BindQueryParameterOptions{Type: "string", Format: ""})
 	if err != nil {
 		return echo.NewHTTPError(http.StatusBadRequest, fmt.Sprintf("Invalid format for parameter name: %s", err))
+	}
+
+	// ------------- Optional query parameter "q" -------------
+
+	err = runtime.BindQueryParameterWithOptions("form", true, false, "q", ctx.QueryParams(), &params.Q, runtime.BindQueryParameterOptions{Type: "string", Format: ""})
+	if err != nil {
+		return echo.NewHTTPError(http.StatusBadRequest, fmt.Sprintf("Invalid format for parameter q: %s", err))
 	}
 
 	// ------------- Optional query parameter "since" -------------

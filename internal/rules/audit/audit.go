@@ -60,6 +60,7 @@ func ForgetOldest(d *state.Draft, limit int) {
 type revision struct {
 	objectKey
 
+	label         string
 	before, after fields
 }
 
@@ -87,6 +88,11 @@ func (rs *revisions) add(old, written any) {
 		rs.all = append(rs.all, rs.byKey[key])
 	}
 	rs.byKey[key].after = after
+	rs.byKey[key].label = cmp.Or(labelOf(rs.webhooks, written), labelOf(rs.webhooks, old))
+	if was, _ := old.(*state.Peer); was != nil {
+		is, _ := written.(*state.Peer)
+		rs.all = append(rs.all, endedOrphans(was, is)...)
+	}
 }
 
 func (rs *revisions) addGroupsOf(record any) {
@@ -105,7 +111,7 @@ func (rs *revisions) changes() (group string, changes []model.Change) {
 		c := r.change()
 		room -= len(c.Before) + len(c.After)
 		if room < 0 {
-			c = model.Change{Kind: c.Kind, Name: c.Name, Partial: true}
+			c = model.Change{Kind: c.Kind, Name: c.Name, Label: c.Label, Partial: true}
 		}
 		group = r.group
 		changes = append(changes, c)
@@ -115,7 +121,7 @@ func (rs *revisions) changes() (group string, changes []model.Change) {
 
 // change returns the fields that differ between the object's two versions.
 func (r *revision) change() model.Change {
-	c := model.Change{Kind: r.kind, Name: r.name}
+	c := model.Change{Kind: r.kind, Name: r.name, Label: r.label}
 	before := fields{}
 	after := fields{}
 	for _, name := range slices.Concat(slices.Collect(maps.Keys(r.before)), slices.Collect(maps.Keys(r.after))) {

@@ -1,9 +1,11 @@
 package audit
 
 import (
+	"cmp"
 	"encoding/json"
 	"reflect"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
@@ -153,21 +155,56 @@ func peerFields(p *state.Peer) fields {
 		f["intent"] = p.Drain.Intent
 		f["deadline"] = p.Drain.Deadline
 	}
-	if p.Episode == nil {
-		return f
-	}
-	var open, dismissed []string
-	for _, o := range p.Episode.Orphans {
-		switch {
-		case o.State != model.OrphanResolved:
-			open = append(open, o.Subscription)
-		case o.Resolution == model.ResolvedDismissed && o.Reason != "":
-			dismissed = append(dismissed, o.Subscription+": "+o.Reason)
-		}
-	}
-	f["orphans"] = open
-	f["dismissed"] = dismissed
 	return f
+}
+
+// endedOrphans returns a revision for each open orphan that the change of a peer's record ends. p may be nil.
+func endedOrphans(old, p *state.Peer) (ended []*revision) {
+	for was := range old.Episode.Open() {
+		after := fields{"state": "forgotten"}
+		if p != nil {
+			is := p.Episode.Find(was.Subscription)
+			if is == nil || is.State != model.OrphanResolved {
+				continue
+			}
+			after["state"] = string(is.Resolution)
+			if is.Reason != "" {
+				after["reason"] = is.Reason
+			}
+		}
+		ended = append(ended, &revision{
+			objectKey: objectKey{"orphan", old.Group, was.Subscription}, before: fields{"state": "open"}, after: after,
+		})
+	}
+	return ended
+}
+
+// labelOf returns what people know a record by, if its name in the audit is only an id. The record may be nil.
+func labelOf(webhooks *state.Webhooks, record any) string {
+	if reflect.ValueOf(record).IsNil() {
+		return ""
+	}
+	switch r := record.(type) {
+	case *state.Webhook:
+		return cmp.Or(r.Name, notify.PublicURL(r))
+	case *state.Delivery:
+		return string(r.EventType) + " to " + labelOf(webhooks, webhooks.Get(r.WebhookID))
+	case *state.Assignment:
+		return "of " + firstNames(r.Subscriptions) + " to " + r.Target
+	case *state.Silence:
+		return "of " + strings.Join(strings.Fields(r.Group+" "+r.InstanceID+" "+r.Subscription), ", ")
+	case *state.Incident:
+		return strings.TrimSuffix(r.ID+" of "+firstNames(r.Subscriptions), " of ")
+	}
+	return ""
+}
+
+func firstNames(names []string) string {
+	const shown = 3
+	if len(names) > shown {
+		return strings.Join(names[:shown], ", ") + " and others"
+	}
+	return strings.Join(names, ", ")
 }
 
 func webhookFields(w *state.Webhook) fields {
