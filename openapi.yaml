@@ -7640,6 +7640,11 @@ components:
           type: array
           description: The newest hundred, oldest first.
           items: {$ref: '#/components/schemas/DeliveryAttempt'}
+        sent:
+          type: string
+          description: |
+            The first 8 KiB that the last attempt sent to a webhook with a `format`, without the routing key. Only a
+            token that may edit the webhook gets it.
         event:
           description: 'The event that is delivered, or null.'
           x-go-type: '*json.RawMessage'

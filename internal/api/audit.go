@@ -68,7 +68,7 @@ func auditRecord(r state.AuditRecord) apigen.AuditRecord {
 func auditChange(c model.Change) apigen.AuditChange {
 	return apigen.AuditChange{
 		Kind: c.Kind, Name: c.Name, Before: objectOrNull(c.Before), After: objectOrNull(c.After), Partial: c.Partial,
-Label: orNull(c.Label),
+		Label: orNull(c.Label),
 	}
 }
 

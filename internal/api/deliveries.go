@@ -52,7 +52,9 @@ func (h *handlers) delivery(ctx context.Context, d state.Delivery) apigen.Delive
 		AttemptCount:  d.AttemptCount,
 		Attempts:      mapSlice(d.Attempts, attempt),
 	}
-	if !h.mayChangeWebhook(ctx, d.WebhookID) {
+	if h.mayChangeWebhook(ctx, d.WebhookID) {
+		out.Sent = orNull(d.Sent)
+	} else {
 		for i := range out.Attempts {
 			out.Attempts[i].Response = nil
 		}

@@ -54,7 +54,6 @@ each of its words, in whole or in part and in any case.`,
 	})
 }
 
-
 // auditTable has a row for each of a record's first changes.
 func auditTable(all []rest.AuditRecord, search string) table {
 	const changesShown = 3

@@ -76,6 +76,7 @@ func (c *Coordinator) AcquireElection(ctx context.Context, t Lease) (e query.Ele
 		return c.reader.DescribeElection(current), true, nil
 	}
 	done, err := commit(ctx, c, k.Group, func(d *state.Draft) (createResult[*state.Election], error) {
+		defer d.NoteCandidate(name, t.Identity)
 		if t.Starting {
 			elections.ExpireInheritedLease(d, k, t.Identity)
 			if !elections.MayStart(d, k, t.Identity) {

@@ -32,10 +32,10 @@ const (
 // Change is what happened to one object. Before and After are JSON objects with the fields that differ. Before is nil
 // for a new object, and After for a deleted one.
 type Change struct {
-	Kind   string          `json:"kind"`
-	Name   string          `json:"name"`
+	Kind string `json:"kind"`
+	Name string `json:"name"`
 	// Label says which object it is, if Name is only an id.
-	Label string `json:"label,omitempty"`
+	Label  string          `json:"label,omitempty"`
 	Before json.RawMessage `json:"before,omitempty"`
 	After  json.RawMessage `json:"after,omitempty"`
 	// Partial is true if a long list or all fields were left out.

@@ -1,6 +1,7 @@
 package query
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -20,6 +21,8 @@ type Incident struct {
 	Level    health.Level
 	// Length is its duration, so far.
 	Length time.Duration
+	// SilencedUntil is set while silences cover all of its open alarms.
+	SilencedUntil time.Time
 }
 
 // Summary returns what is wrong and why. After the end, it returns the largest finding, with the first cause.
@@ -131,7 +134,29 @@ func describeIncident(v *state.State, now time.Time, r *state.Incident) Incident
 	if !r.IsAboutService() {
 		out.Level = health.OfGroup(v, now, r.Group).Level
 	}
+	if until := silencedUntil(v, r); until.After(now) {
+		out.SilencedUntil = until
+	}
 	return out
+}
+
+// silencedUntil returns when the first of an incident's newest alarms is no longer silenced.
+func silencedUntil(v *state.State, r *state.Incident) (until time.Time) {
+	const sampled = 50
+	for _, kind := range r.Kinds {
+		for _, a := range take(v.OpenAlarms.Newest(r.ID, kind), sampled) {
+			data := model.EventData{Group: r.Group, InstanceID: a.Subject, Subscriptions: a.Names()}
+			if o := v.Outages.Of(r.Group, a.Subscription); o != nil {
+				data.InstanceID = o.Worker
+			}
+			end := notify.SilencedUntil(v, &model.Event{Type: kind, Data: data})
+			if end.IsZero() {
+				return end
+			}
+			until = model.Earlier(cmp.Or(until, end), end)
+		}
+	}
+	return until
 }
 
 func maySeeIncident(team model.Team, r *state.Incident) bool {

@@ -158,7 +158,6 @@ func matchingEvents(
 	}
 }
 
-
 // SubscriptionFilter returns a filter for the JSON of events that name a subscription. It looks only at the
 // subscription fields, because a group often has the same name. With an empty name, every event passes.
 func SubscriptionFilter(name string) func(event []byte) bool {

@@ -51,6 +51,7 @@ type Source interface {
 	SummaryOf(team model.Team) Summary
 	Groups(q GroupQuery) (model.List[GroupSummary], error)
 	RankedGroups(q GroupQuery) (model.List[GroupSummary], error)
+	GroupNames(team model.Team, text string, limit int) []string
 	StreamFilter(q EventQuery) EventQuery
 	Events(q EventQuery) (model.List[JournalEntry], error)
 	Audit(q AuditQuery) (model.List[state.AuditRecord], error)
@@ -126,6 +127,10 @@ func (t teamSource) Groups(q GroupQuery) (model.List[GroupSummary], error) {
 func (t teamSource) RankedGroups(q GroupQuery) (model.List[GroupSummary], error) {
 	q.Group, q.Team = t.restrictList(q.Group)
 	return t.all.RankedGroups(q)
+}
+
+func (t teamSource) GroupNames(_ model.Team, text string, limit int) []string {
+	return t.all.GroupNames(t.groups, text, limit)
 }
 
 func (t teamSource) StreamFilter(q EventQuery) EventQuery {

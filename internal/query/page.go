@@ -71,17 +71,22 @@ func (l *listing[R, T]) page(p model.Page) (model.List[T], error) {
 // exactFirst moves the exact matches of a search to the front of a list that is too long for one request. hits has
 // those matches, keyed by what the function name returns for them.
 func exactFirst[R any](of state.List[R], hits map[string]R, name func(string, R) string) state.List[R] {
-	others := state.List[R]{Len: of.Len - len(hits), From: func(from string) iter.Seq2[string, R] {
-		return func(yield func(string, R) bool) {
-			for key, r := range of.From(from) {
-				if _, hit := hits[name(key, r)]; !hit && !yield(key, r) {
-					return
-				}
-			}
-		}
-	}}
+	others := without(of, func(key string, r R) bool {
+		_, hit := hits[name(key, r)]
+		return hit
+	})
+	others.Len -= len(hits)
 	const beforeAnyKey = "\x00"
 	return state.Union(state.Sorted(hits).WithRank(beforeAnyKey), others)
+}
+
+// without leaves records out of a list. The caller must correct its length.
+func without[R any](of state.List[R], leavesOut func(string, R) bool) state.List[R] {
+	return state.List[R]{Len: of.Len, From: func(from string) iter.Seq2[string, R] {
+		return func(yield func(string, R) bool) {
+			of.From(from)(func(key string, r R) bool { return leavesOut(key, r) || yield(key, r) })
+		}
+	}}
 }
 
 // mapped converts the records of a list.

@@ -6,6 +6,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/monitor"
 	"github.com/coordsvc/coordsvc/internal/rules/peers"
+	"github.com/coordsvc/coordsvc/internal/rules/takeover"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -60,6 +61,8 @@ type Peer struct {
 	Replacement *state.Replacement
 	// Waits is true if it has not started its work, because a replacement still has some of it.
 	Waits bool
+	// CanTakeOver is true if plans may give it an orphan.
+	CanTakeOver bool
 	// OverdueSince is the drain deadline that has passed. It is zero unless Overdue is true.
 	OverdueSince time.Time
 	// LastSeen is the arrival of the newest heartbeat. It is zero if the peer never sent one, or if coordsvc knows only
@@ -128,7 +131,7 @@ func (rd *Reader) describePeer(v *state.State, r *state.Peer) Peer {
 		LastSeen: model.Later(r.KnownLastSeen(), seen.LastSeen), SilentSince: r.SilentSince,
 		Subscriptions: r.Serves, Labels: r.Labels, Incarnation: r.Incarnation, FirstSeen: r.FirstSeen,
 		Intervals: seen.Intervals, Stuck: r.Stuck != nil, Flapping: r.Flapping, Replacement: r.Replacement,
-		Waits:  r.Waits && r.MayHaveRuns(),
+		Waits: r.Waits && r.MayHaveRuns(), CanTakeOver: takeover.CanTakeOver(v, r),
 		Placed: r.Placement != nil && !v.Workloads.Of(r.Group).WatchOnly, Cordon: DescribeCordon(v, r),
 		Capacity: rd.ownCapacityOf(r), EndUncertain: r.EndUncertain(), Vanished: r.Vanished(),
 		Assigned:         v.Assignments.CountFor(r.Group, r.ID),

@@ -2,6 +2,8 @@ package query
 
 import (
 	"cmp"
+	"slices"
+	"strconv"
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
@@ -42,8 +44,8 @@ type SubscriptionQuery struct {
 	Group string
 	// Q matches a substring of the name, case-insensitively.
 	Q string
-	// Dashboard puts a-2 before a-10, and adds the declared subscriptions that do not run, unless the list is longer
-	// than MaxExamined.
+	// Dashboard puts those that don't work first, and adds the declared ones that no peer lists. It puts a-2 before
+	// a-10, unless the list is longer than MaxExamined.
 	Dashboard bool
 }
 
@@ -114,20 +116,8 @@ func (rd *Reader) Subscriptions(q SubscriptionQuery) (model.List[Subscription], 
 		kind: "s", of: v.Peers.Subscriptions(q.Group), bounded: true,
 		show: func(k model.SubscriptionKey) Subscription { return rd.describeSubscription(v, k) },
 	}
-	if q.Dashboard && list.of.Len <= MaxExamined {
-		byKey := make(map[string]model.SubscriptionKey, list.of.Len)
-		for _, k := range list.of.From("") {
-			byKey[state.Name(k.Group, ranges.SortKey(k.Subscription))] = k
-		}
-		for _, x := range v.Placements.Select(q.Group, state.Unserved, state.Missing, state.Paused).First(MaxExamined) {
-			k := model.SubscriptionKey{Group: x.Group, Subscription: x.Subscription}
-			byKey[state.Name(k.Group, ranges.SortKey(k.Subscription))] = k
-		}
-		for _, job := range v.Jobs.In(q.Group).First(MaxExamined) { // the record of its last run may be gone
-			k := model.SubscriptionKey{Group: job.Group, Subscription: job.Subscription}
-			byKey[state.Name(k.Group, ranges.SortKey(k.Subscription))] = k
-		}
-		list.of = state.Sorted(byKey)
+	if q.Dashboard {
+		list.of = troubleFirst(v, q.Group, list.of)
 	}
 	if q.Q == "" {
 		return list.page(q.Page)
@@ -138,9 +128,51 @@ func (rd *Reader) Subscriptions(q SubscriptionQuery) (model.List[Subscription], 
 		for _, p := range peersOf(v, q.Group, q.Q).From("") {
 			hits[state.Name(p.Group, q.Q)] = model.SubscriptionKey{Group: p.Group, Subscription: q.Q}
 		}
-		list.of = exactFirst(list.of, hits, ownKey)
+		list.of = exactFirst(list.of, hits, nameOfSubscription)
 	}
 	return list.page(q.Page)
+}
+
+func nameOfSubscription(_ string, k model.SubscriptionKey) string {
+	return state.Name(k.Group, k.Subscription)
+}
+
+// troubleFirst sorts the subscriptions that peers list by their condition, and adds those that only other records
+// have. Of a very long list, it sorts only those.
+func troubleFirst(
+	v *state.State, group string, listed state.List[model.SubscriptionKey],
+) state.List[model.SubscriptionKey] {
+	known := map[model.SubscriptionKey]bool{}
+	add := func(group, sub string) { known[model.SubscriptionKey{Group: group, Subscription: sub}] = true }
+	for _, x := range v.Placements.Select(group, state.Unserved, state.Missing, state.Paused).First(MaxExamined) {
+		add(x.Group, x.Subscription)
+	}
+	for _, job := range v.Jobs.In(group).First(MaxExamined) { // the record of its last run may be gone
+		add(job.Group, job.Subscription)
+	}
+	unresolved := func(o state.OrphanRef) bool { return o.State != model.OrphanResolved }
+	for _, o := range state.Union(v.OldestOrphans(group, unresolved), v.UnattendedOrphans(group)).First(MaxExamined) {
+		add(o.Group, o.Subscription)
+	}
+	rest := state.Union[model.SubscriptionKey]()
+	if listed.Len <= MaxExamined {
+		for _, k := range listed.From("") {
+			known[k] = true
+		}
+	} else {
+		rest = without(listed, func(_ string, k model.SubscriptionKey) bool { return known[k] })
+		rest.Len -= min(len(known), rest.Len) // an estimate, because some of those are not listed
+	}
+	mostUrgentFirst := []state.Row{
+		state.RowUnserved, state.RowCrashLoop, state.RowStalled, state.RowWithoutWorker, state.RowHandingOver,
+		state.RowPaused, state.NoRow, state.RowRunning, state.RowIdle,
+	}
+	byKey := make(map[string]model.SubscriptionKey, len(known))
+	for k := range known {
+		rank := slices.Index(mostUrgentFirst, v.Row(k.Group, k.Subscription))
+		byKey[state.Name(strconv.Itoa(rank), k.Group, ranges.SortKey(k.Subscription))] = k
+	}
+	return state.Union(state.Sorted(byKey).WithRank("0"), rest.WithRank("1"))
 }
 
 // OrphanedSubscriptions maps each draining, terminated or stale peer of a group to the subscriptions that it had. It

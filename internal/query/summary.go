@@ -125,6 +125,23 @@ func (rd *Reader) Groups(q GroupQuery) (model.List[GroupSummary], error) {
 	return list.page(q.Page)
 }
 
+// GroupNames returns the first of a team's groups whose names contain a text, in any case. It includes those that have
+// only a workload, or that the team's token names. A group with exactly that name comes first.
+func (rd *Reader) GroupNames(team model.Team, text string, limit int) []string {
+	v := rd.view()
+	names := slices.AppendSeq(slices.Clone(team.Groups), groupNames(v))
+	for group := range v.Workloads.All() {
+		names = append(names, group)
+	}
+	names = slices.DeleteFunc(names, func(group string) bool { return !team.Has(group) || !containsFold(group, text) })
+	slices.Sort(names)
+	names = slices.Compact(names)
+	if i := slices.Index(names, text); i > 0 {
+		names = slices.Concat(names[i:i+1], names[:i], names[i+1:])
+	}
+	return names[:min(len(names), limit)]
+}
+
 // SummaryOf returns a Summary for a team. If the team is restricted to some groups, it omits the replicas and the
 // health reasons, which contain addresses. Its total then has only the sums of peers, orphans and claims.
 func (rd *Reader) SummaryOf(team model.Team) Summary {

@@ -157,3 +157,28 @@ func TestForgetRuns_DropsTheOldestBeyondTheLimit(t *testing.T) {
 	assert.Empty(t, d.Runs.Of("g", "first of 0"))
 	assert.Len(t, d.Runs.Of("g", "first of 1"), 1)
 }
+
+func TestStore_RepeatedFailuresShareARunAndKeepTheFirstError(t *testing.T) {
+	t.Parallel()
+	c := newCrew(t)
+	c.join("a", "s")
+	c.wait(gatherFor + time.Second)
+	c.obey("a")
+	c.wait(time.Minute)
+	failWith := func(reason string) {
+		for c.draft.Placements.LookUp(model.DefaultGroup, "s").Phase != model.PhaseStarting {
+			c.wait(time.Second)
+		}
+		c.refuse("a", reason, "s")
+		c.send("a", func(hb *model.Heartbeat) { hb.Cannot, hb.Follows = nil, int64(c.draft.Number) })
+	}
+	c.fail("a", "s")
+	for i := range 2 * state.RunsKept {
+		failWith(fmt.Sprint("timeout after ", i, " ms"))
+	}
+	assert.Equal(t, []string{"a failed timeout after 39 ms", "a failed no database"}, c.history())
+	series := c.draft.Runs.Of(model.DefaultGroup, "s")[0].Repeats
+	assert.Equal(t, 2*state.RunsKept, series.Count)
+	assert.Equal(t, "timeout after 0 ms", series.Detail)
+	assert.LessOrEqual(t, c.draft.Usage.Total(model.ResourceRuns), 3)
+}

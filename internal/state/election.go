@@ -1,6 +1,7 @@
 package state
 
 import (
+	"slices"
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
@@ -22,6 +23,8 @@ type Election struct {
 	// Restarted is true once the leader has sent an acquire with starting=true, a third of the TTL or more after it
 	// won. The rules accept only one such request in a term: see elections.MayStart.
 	Restarted bool `json:"restarted,omitempty"`
+	// Candidates has the last identities that have stood for the first time, in any term.
+	Candidates []string `json:"candidates,omitempty"`
 }
 
 // Key returns the election's group and name.
@@ -37,7 +40,7 @@ func (e *Election) Active() bool { return e != nil && e.State == model.ElectionA
 type Elections struct {
 	Table[*Election]
 
-	byState table.Index
+	byState, byCandidate table.Index
 }
 
 func newElections() Elections {
@@ -46,7 +49,28 @@ func newElections() Elections {
 		keys.Add("", string(e.State))
 		keys.Add(e.Group, string(e.State))
 	})
+	t.byCandidate = addIndex(&t.Table, func(e *Election, keys *table.Keys) {
+		for _, identity := range e.Candidates {
+			keys.Add(e.Group, identity)
+		}
+	})
 	return t
+}
+
+// HasCandidate reports whether an identity has stood in one of a group's elections.
+func (t *Elections) HasCandidate(group, identity string) bool {
+	_, found := t.Span(t.byCandidate, group, identity).First("")
+	return found
+}
+
+// NoteCandidate adds an identity to the candidates of an election, if that exists.
+func (d *Draft) NoteCandidate(name, identity string) {
+	const kept = 32
+	if old := d.Elections.Get(name); old != nil && !slices.Contains(old.Candidates, identity) {
+		e := *old
+		e.Candidates = slices.Concat(old.Candidates[max(len(old.Candidates)+1-kept, 0):], []string{identity})
+		d.PutElection(&e)
+	}
 }
 
 // Count counts the elections in the given state.

@@ -57,6 +57,8 @@ type Webhook struct {
 	// OldSecret is the secret before the last rotation. Until OldSecretUntil, deliveries are signed with both secrets.
 	OldSecret      string    `json:"old_secret,omitempty"`
 	OldSecretUntil time.Time `json:"old_secret_until,omitzero"`
+	// FailedPing is the last ping of a dead man's switch, if that has failed.
+	FailedPing *Attempt `json:"failed_ping,omitempty"`
 	// FailingSince is the time of the first failure since the last success. LastFailureAt is updated at most once an
 	// hour, to save writes.
 	FailingSince  time.Time `json:"failing_since,omitzero"`
@@ -244,6 +246,9 @@ type Delivery struct {
 	ToldDown bool `json:"told_down,omitempty"`
 	// ToldThrough is the number of the newest ledger entry when the message was composed, or 0 if that is unknown.
 	ToldThrough uint64 `json:"told_through,omitempty"`
+	// Sent is the beginning of what the last attempt has sent to a chat or a pager, without the routing key. It can name
+	// any group of the webhook, and can have a template's secrets, so it is only for those who may edit the webhook.
+	Sent string `json:"sent,omitempty"`
 	// Event is the request body. It is compact JSON, so storing it again does not change the bytes that are signed.
 	Event json.RawMessage `json:"event"`
 }
@@ -310,7 +315,7 @@ func newDeliveries() Deliveries {
 	t.counts = addTally(&t.Table, func(r *Delivery, keys *table.Keys) {
 		keys.Count(1, r.WebhookID, r.Status())
 		keys.Count(1, r.Status())
-		keys.Count(len(r.Event), r.WebhookID, r.Status(), "bytes")
+		keys.Count(len(r.Event)+len(r.Sent), r.WebhookID, r.Status(), "bytes")
 	})
 	return t
 }

@@ -68,7 +68,7 @@ func (b costs) plusRecord(record any) costs {
 		}
 	case *Delivery:
 		if r.Owner != "" {
-			return b.plus(r.Owner, memory, plainBytes+len(r.Event))
+			return b.plus(r.Owner, memory, plainBytes+len(r.Event)+len(r.Sent))
 		}
 	case *PastEpisode:
 		b = b.plus(r.Group, model.ResourcePastOrphans, len(r.Episode.Orphans))

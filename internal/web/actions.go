@@ -236,6 +236,9 @@ func (f *form) showFailure(q *confirmation, err error) {
 		return
 	}
 	status, text := describeError(err)
+	if wrong, invalid := errors.AsType[*model.InvalidError](err); invalid {
+		text = describeInvalid(wrong, q.Fields, f.values)
+	}
 	if status >= http.StatusInternalServerError {
 		f.Logger.Error("action failed", slog.String("action", f.name), slog.Any("error", err))
 	}

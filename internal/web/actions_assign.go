@@ -47,8 +47,8 @@ func (f *form) askAssign() (*confirmation, error) {
 		})
 	}
 	if len(peers) == 0 && q.noChangeMessage == "" {
-		q.Blocked = "No healthy worker is in this group. Start one, then come back."
-	} else if len(peers) > 0 && countObjections(&peers[0]) == 0 {
+		q.Blocked = "No worker of this group can take it over. Start one, then come back."
+	} else if len(peers) > 0 {
 		q.Suggestion = block("suggestion", textf("Least loaded: {}, {}.", peers[0].InstanceID, peerLoad(&peers[0])))
 	}
 	q.do = func(ctx context.Context) (outcome, error) {
@@ -58,8 +58,7 @@ func (f *form) askAssign() (*confirmation, error) {
 	return q, err
 }
 
-// candidates returns the least loaded of a group's first healthy workers. Workers that are stuck or were asked to drain
-// come last.
+// candidates returns the least loaded of a group's first workers that can take an orphan.
 func (p *screen) candidates(group string, limit int) (peers []query.Peer, _ error) {
 	q := query.PeerQuery{
 		Group:  group,
@@ -71,12 +70,11 @@ func (p *screen) candidates(group string, limit int) (peers []query.Peer, _ erro
 		if err != nil {
 			return nil, err
 		}
-		peers = append(peers, list.Items...)
+		peers = append(peers, slices.DeleteFunc(list.Items, func(x query.Peer) bool { return !x.CanTakeOver })...)
 		q.Cursor = list.NextCursor
 	}
 	slices.SortStableFunc(peers, func(a, b query.Peer) int {
 		return cmp.Or(
-			countObjections(&a)-countObjections(&b),
 			a.Assigned-b.Assigned,
 			cmp.Compare(loadFactor(&a), loadFactor(&b)),
 			len(a.Subscriptions)-len(b.Subscriptions),
@@ -89,15 +87,11 @@ func peerLoad(x *query.Peer) string {
 	return fmt.Sprintf("load %s, %s", loadText(x), countNoun(len(x.Subscriptions), "subscription", "subscriptions"))
 }
 
-// countObjections counts the reasons against giving work to a worker.
-func countObjections(x *query.Peer) int { return len(x.Directives) + pick(x.Stuck, 1, 0) }
-
 func targetField(peers []query.Peer) views.Field {
 	f := selectField(paramTarget, "Worker", "", "Choose a worker")
 	for i := range peers {
 		x := &peers[i]
 		f.Choices = append(f.Choices, views.Choice{Value: x.InstanceID, Label: x.InstanceID + " · " + peerLoad(x) +
-			pick(len(x.Directives) > 0, " · asked to drain", "") + pick(x.Stuck, " · stuck", "") +
 			pick(x.Assigned > 0, " · "+countNoun(x.Assigned, "open assignment", "open assignments"), "")})
 	}
 	f.Required = true
@@ -127,6 +121,8 @@ func (p *screen) assign(ctx context.Context, o *query.Orphan, target string, sub
 		return outcome{}, nameNotFound(err, "worker")
 	case x.Status != model.StatusHealthy:
 		return outcome{}, model.Invalid("/worker", "is "+string(x.Status)+" meanwhile; choose another one")
+	case !x.CanTakeOver:
+		return outcome{}, model.Invalid("/worker", "cannot take work over; choose another one")
 	}
 	work := pick(len(subs) == 1, shortName(subs[0]), countNoun(len(subs), "", "subscriptions"))
 	p.assigning.Lock()

@@ -28,7 +28,7 @@ const listSeparator = ", "
 func (f *form) askEditWebhook() (*confirmation, error) {
 	q, w, err := f.webhookConfirmation("Save", "Edit {}", "Its pending deliveries use the new settings.")
 	q.seen = digest(w.ID)
-	q.Facts = []views.Fact{fact("Belongs to", when(w.OfTeam, webhookOwner(w)))}
+	q.Facts = []views.Fact{fact("Receiver", receiverOf(w)), fact("Belongs to", webhookOwner(w))}
 	isBroken := !w.Enabled && !w.BrokenSince.IsZero()
 	q.Effects = append(q.Effects, nodes(when(isBroken, "Saving enables the webhook again."))...)
 	q.Warnings = warnOfApply(w)
@@ -37,8 +37,10 @@ func (f *form) askEditWebhook() (*confirmation, error) {
 	q.do = func(ctx context.Context) (outcome, error) {
 		patch := f.webhookPatch(w)
 		patch.Enabled = pick(isBroken, new(true), nil)
-		_, err := f.Webhooks.Patch(ctx, w.ID, patch)
-		return successOutcome("The webhook is saved"), err
+		saved, err := f.Webhooks.Patch(ctx, w.ID, patch)
+		out := successOutcome("The webhook is saved")
+		out.Text = f.warnOfUnknownGroups(saved.Groups)
+		return out, err
 	}
 	return q, err
 }
@@ -60,7 +62,7 @@ func (f *form) webhookFields(w *webhook.Webhook) []views.Field {
 	}
 	if state.Format(w.Format) != state.FormatPing {
 		fields = append(fields, views.Field{
-			Name: paramTypes, Label: "Event types", Value: strings.Join(w.EventTypes, listSeparator),
+			Name: paramTypes, Key: "event_types", Label: "Event types", Value: strings.Join(w.EventTypes, listSeparator),
 			Hint: "Types or families with commas between them, such as subscription.*", Required: true, Max: "8192",
 		}, views.Field{
 			Name: paramGroups, Label: "Groups", Value: strings.Join(w.Groups, listSeparator),
@@ -78,7 +80,7 @@ func (f *form) webhookFields(w *webhook.Webhook) []views.Field {
 		views.Field{Name: paramHeaderValue, Label: "Its value", Max: "8192"})
 	if !w.IsManaged() { // the next apply would add a second webhook under the old name
 		fields = append(fields,
-			views.Field{Name: paramName, Label: "Name", Value: w.Name, Hint: "For commands and files", Max: "255"})
+			views.Field{Name: paramName, Label: "Name", Value: w.Name, Hint: "For pages, commands and files", Max: "63"})
 	}
 	return append(fields, views.Field{Name: paramDescription, Label: "Description", Value: w.Description, Max: "1024"})
 }

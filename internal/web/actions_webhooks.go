@@ -14,11 +14,11 @@ import (
 // webhookConfirmation returns a confirmation about the webhook that the form names.
 func (f *form) webhookConfirmation(button, title string, effects ...any) (*confirmation, *webhook.Webhook, error) {
 	w, err := f.Webhooks.Get(f.values.Get(paramWebhook))
-	q := newConfirmation(button, textf(title, name(cmp.Or(w.Name, f.urlOf(&w)))), w.ID, w.DisabledAt.String())
+	q := newConfirmation(button, textf(title, name(f.webhookTitle(&w))), w.ID, w.DisabledAt.String())
 	q.Effects = nodes(effects...)
 	q.Facts = []views.Fact{
 		fact("URL", when(w.Name != "", name(f.urlOf(&w)))),
-		fact("Belongs to", when(w.OfTeam, webhookOwner(&w))),
+		fact("Receiver", receiverOf(&w)), fact("Belongs to", webhookOwner(&w)),
 		fact("State", f.endpointState(&w)), fact("Pending", w.Counts.Pending), fact("Description", name(w.Description)),
 	}
 	return q, &w, nameNotFound(err, "webhook")
@@ -32,7 +32,7 @@ func warnOfApply(w *webhook.Webhook) []node {
 
 func (f *form) askTest() (*confirmation, error) {
 	q, w, err := f.webhookConfirmation("Send a test", "Send a test to {}?",
-		"One signed event of the type webhook.test is sent, without retries.", "The delivery log shows the answer.")
+		"One test message is sent, without retries.", "The delivery log shows the answer.")
 	q.needsToken = true
 	q.do = func(ctx context.Context) (outcome, error) {
 		d, err := f.Webhooks.Test(ctx, w.ID)
@@ -117,10 +117,7 @@ func (f *form) askRetry() (*confirmation, error) {
 	q := newConfirmation("Retry now", textf("Deliver {} again?", string(d.EventType)), d.ID, d.Status())
 	q.Effects = nodes(retryEffect, retryOrder)
 	q.Facts = []views.Fact{
-		fact(
-			"To",
-			name(w.URL),
-		),
+		fact("To", name(f.webhookTitle(&w))),
 		fact("Delivery", name(d.ID)),
 		fact("State", deliveryBadge(&d)),
 		fact("Attempts", d.AttemptCount),

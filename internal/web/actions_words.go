@@ -1,14 +1,18 @@
 package web
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"net/http"
+	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/web/views"
 	"github.com/coordsvc/coordsvc/internal/webhook"
 )
 
@@ -27,11 +31,7 @@ func describeError(err error) (status int, text string) {
 	var gone *pageError
 	switch {
 	case errors.As(err, &wrong):
-		parts := make([]string, len(wrong.Fields))
-		for i, f := range wrong.Fields {
-			parts[i] = fieldLabel(f.Pointer) + " " + f.Detail
-		}
-		return http.StatusUnprocessableEntity, strings.Join(parts, "; ") + "."
+		return http.StatusUnprocessableEntity, describeInvalid(wrong, nil, nil)
 	case errors.As(err, &gone):
 		return gone.status, gone.title + ". " + gone.text
 	case errors.Is(err, model.ErrNotFound):
@@ -67,14 +67,25 @@ func describeError(err error) (status int, text string) {
 	return http.StatusInternalServerError, "The service failed. Its log has the cause."
 }
 
-// fieldLabel turns a JSON pointer such as /event_types/1 into words: "Event types: number 2".
-func fieldLabel(pointer string) string {
-	field, item, _ := strings.Cut(strings.TrimPrefix(pointer, "/"), "/")
-	label := pick(field == paramURL, "The URL", capitalise(enumWords(field)))
-	if n, err := strconv.Atoi(item); err == nil {
-		return label + ": number " + strconv.Itoa(n+1)
-	}
-	return label + pick(item == "", "", ": "+item)
+// describeInvalid says what is wrong with a form, by the labels of its fields.
+func describeInvalid(wrong *model.InvalidError, fields []views.Field, typed url.Values) string {
+	return strings.Join(each(wrong.Fields, func(e model.FieldError) string {
+		key, item, _ := strings.Cut(strings.TrimPrefix(e.Pointer, "/"), "/")
+		field := views.Field{Label: capitalise(enumWords(key))}
+		if i := slices.IndexFunc(fields, func(f views.Field) bool { return cmp.Or(f.Key, f.Name) == key }); i >= 0 {
+			field = fields[i]
+		}
+		if n, err := strconv.Atoi(item); err == nil {
+			item = "number " + strconv.Itoa(n+1)
+		}
+		value := typed.Get(field.Name)
+		if limit, err := strconv.Atoi(field.Max); err == nil && len(value) > limit { // the API counts bytes
+			e.Detail = "is too long"
+		} else if field.Required && strings.TrimSpace(value) == "" {
+			e.Detail = "is required"
+		}
+		return pick(key == paramURL, "The URL", field.Label) + pick(item == "", "", ": "+item) + " " + e.Detail
+	}), "; ") + "."
 }
 
 // notFoundError returns the error for a record that does not exist.

@@ -63,12 +63,12 @@ func TestTable_PagingFollowsLinksAndKeepsFilters(t *testing.T) {
 		return href
 	}
 	first := "/?group=shipping&time=local"
-	next := link(first, "Next page")
+	next := link(first, "Next")
 	assert.Equal(t, "/?cursor=page2&group=shipping&time=local", next)
 	assert.Equal(t, []string{"shipping-poller-e"}, names(t, h, next))
-	assert.Equal(t, first, link(next, "First page"))
-	assert.Empty(t, link(first, "First page"))
-	assert.Empty(t, link(next, "Next page"))
+	assert.Equal(t, first, link(next, "Previous"))
+	assert.Empty(t, link(first, "Previous"))
+	assert.Empty(t, link(next, "Next"))
 	// A filter begins at the first page.
 	tile := ""
 	walk(t, get(t, h, next).Body.String(), func(n *html.Node) {

@@ -31,7 +31,7 @@ func (p *screen) noWebhookNote() node {
 	if p.reader.isLimited() {
 		return nil
 	}
-	list, err := p.Webhooks.List(model.Page{Limit: 1})
+	list, err := p.Webhooks.TroubleFirst(model.Page{Limit: 1})
 	return when(err == nil && list.Total == 0,
 		textf("No webhook passes alarms on. {}", p.linkTo(p.at("/webhooks"), "Add one")))
 }

@@ -22,7 +22,7 @@ func (p *screen) assignments() []node {
 	})
 	p.failed(err)
 	claims, err := p.Reader.Claims(query.ClaimQuery{
-		Page: model.Page{Limit: takeoversPerPage, Cursor: p.get(paramClaims)}, Group: p.group(),
+		Page: model.Page{Limit: takeoversPerPage, Cursor: p.cursorOf(paramClaims)}, Group: p.group(),
 		State: pick(ended, nil, []model.ClaimState{model.ClaimActive}),
 	})
 	p.failed(err)

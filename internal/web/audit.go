@@ -44,6 +44,6 @@ func changeText(c model.Change) node {
 	return block("", all(changedObject(&c), when(c.Partial, dim("shown in part")), join(" ", fields)))
 }
 
-func changedObject(c *model.Change) node { return all(c.Kind, span("name", name(c.Title())), dim(c.Verb())) }
-
-
+func changedObject(c *model.Change) node {
+	return all(c.Kind, span("name", name(c.Title())), dim(c.Verb()))
+}

@@ -18,7 +18,7 @@ func (p *screen) journal() []node {
 	list, err := p.Reader.Events(query.EventQuery{
 		Page: p.page(journalPerPage), Group: p.group(), Q: p.get(paramQ), InstanceID: p.get(paramInstance),
 		Subscription: p.get(paramSubscription),
-Types: strings.Fields(p.get(paramType)), Since: period.From, Until: period.To,
+		Types:        strings.Fields(p.get(paramType)), Since: period.From, Until: period.To,
 	})
 	p.failed(err)
 	rows := model.List[eventGroup]{
@@ -68,7 +68,7 @@ func (p *screen) eventPanel(only eventFilter, events []query.JournalEntry) node 
 	t.Count = ""
 	if len(events) > 0 {
 		journal := p.at("/events", paramGroup, p.groupOf(only), paramInstance, only.instance,
-paramSubscription, only.subscription)
+			paramSubscription, only.subscription)
 		t.links(p.to("journal", journal))
 	}
 	return t.ifEmpty(cmp.Or(only.none, "No events in the journal."))

@@ -170,4 +170,6 @@ func (v view) orphanQuery() query.OrphanQuery {
 	return q
 }
 
-func (v view) page(limit int) model.Page { return model.Page{Limit: limit, Cursor: v.get(paramCursor)} }
+func (v view) page(limit int) model.Page {
+	return model.Page{Limit: limit, Cursor: v.cursorOf(paramCursor)}
+}

@@ -24,7 +24,7 @@ type hooks struct {
 	away bool
 }
 
-func (h *hooks) List(page model.Page) (model.List[webhook.Webhook], error) {
+func (h *hooks) TroubleFirst(page model.Page) (model.List[webhook.Webhook], error) {
 	if h.away {
 		return model.List[webhook.Webhook]{}, fmt.Errorf("webhooks are not loaded yet: %w", model.ErrUnavailable)
 	}

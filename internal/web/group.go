@@ -116,10 +116,8 @@ func hasLimits(b *query.Board) bool {
 }
 
 func (p *screen) groupActions(b *query.Board) []views.Link {
-	if b.Declared == b.Paused {
-		return nil
-	}
-	return p.actionLink("Pause the group", string(model.RemedyPause), paramGroup, p.group(), paramAll, "1")
+	pause := p.actionLink("Pause the group", string(model.RemedyPause), paramGroup, p.group(), paramAll, "1")
+	return append(p.actionLink("Silence", "silence", paramGroup, p.group()), pick(b.Declared > b.Paused, pause, nil)...)
 }
 
 // attentionTable renders the table of everything that needs attention in a group.
@@ -139,7 +137,7 @@ func (p *screen) attentionTable(b *query.Board) node {
 			notes = append(notes, withCommands(t.Advice))
 		case t.Event == model.EventSubscriptionUnserved && b.Watched:
 			if first := &t.Parts[0]; first.Outage == state.NoWorker { // the other causes have their own rows
-				notes = append(notes, all(sentence(first.Cause+"."), withCommands(first.Advice)))
+				notes = append(notes, all(p.withWorkerLinks(b.Group, first.Cause+"."), withCommands(first.Advice)))
 			}
 		case t.Event == model.EventSubscriptionUnserved:
 			notes = append(notes, name(capitalise(t.Refusal)))

@@ -15,7 +15,7 @@ import (
 // groupTable renders the groups in trouble first, then those with a rollout, and then the rest.
 func (p *screen) groupTable() node {
 	list, err := p.Reader.RankedGroups(query.GroupQuery{
-		Group: p.group(), Page: model.Page{Limit: groupsShown, Cursor: p.get(paramFleet)},
+		Group: p.group(), Page: model.Page{Limit: groupsShown, Cursor: p.cursorOf(paramFleet)},
 	})
 	p.failed(err)
 	return when(list.Total > 0, table(p, paramFleet, "Groups", groupColumns(), list, p.groupRow))
@@ -49,7 +49,8 @@ func (p *screen) groupRow(g *query.GroupSummary) views.Row {
 		all(p.groupLink(g.Group), subline(join(" · ", nodes(reason, behind)))),
 		all(views.Badge(groupStatus(h, &progress)), subline(textf("for {}", p.age(h.Since)))),
 		views.DrawTrack(p.healthStrip(p.Reader.LastHour(g.Group), h.Level)),
-		when(h.Total > 0, textf("{} of {}", h.Running(), h.Total)), groupWorkers(g),
+		when(h.Total > 0, p.linkTo(p.at("/subscriptions", paramGroup, g.Group), textf("{} of {}", h.Running(), h.Total))),
+		p.groupWorkers(g),
 		p.versionCell(&progress))
 	r.Key = levelStatus(h.Level).Key
 	r.Urgent = h.Level.NeedsPerson()
@@ -74,12 +75,16 @@ func (p *screen) versionCell(progress *query.Progress) node {
 }
 
 // groupWorkers renders a group's number of workers. The cell has room for one more count, so it gets the most urgent.
-func groupWorkers(summary *query.GroupSummary) node {
+func (p *screen) groupWorkers(summary *query.GroupSummary) node {
 	g, _ := withShownStatuses(*summary)
-	return all(countWorking(&g), subline(cmp.Or(
-		coloured(toneAttention, plural(countStale(&g), "+1 stale", "+{} stale")),
-		coloured(toneWarning, plural(g.Overdue, "1 overdue", "{} overdue")),
-		coloured(toneChanging, plural(g.Peers[model.StatusDraining], "1 draining", "{} draining")),
+	workers := p.at("/peers", paramGroup, g.Group)
+	count := func(key, param, value string, n int, text string) node {
+		return p.linkTo(workers.set(param, value), when(n > 0, coloured(key, textf(text, n))))
+	}
+	return all(p.linkTo(workers, countWorking(&g)), subline(cmp.Or(
+		count(toneAttention, paramStatus, string(model.StatusStale), countStale(&g), "+{} stale"),
+		count(toneWarning, paramFlag, flagOverdue, g.Overdue, "{} overdue"),
+		count(toneChanging, paramStatus, string(model.StatusDraining), g.Peers[model.StatusDraining], "{} draining"),
 	)))
 }
 

@@ -36,7 +36,7 @@ func (p *screen) headline() node {
 		(groups[1].Health.Level == health.Changing || len(groups) < p.sum.TotalGroups):
 		key = "moving"
 		work := p.Reader.Progress("").Segments
-		line = all(coloured(key, "No group needs attention."), when(work.Down() > 0, worstSegment(work)))
+		line = all(coloured(key, "No group needs attention."), when(work.Down() > 0, p.linkTo(p.at("/subscriptions"), worstSegment(work))))
 	default:
 		shown = groups[0].Group
 		h := &groups[0].Health
@@ -120,7 +120,7 @@ func (p *screen) otherProblemLinks(shown string) node {
 		return span("trouble", p.linkTo(to, coloured(key, plural(n, one, many))))
 	}
 	return all(
-		chip(levelStatus(worst).Key, p.at("/"), others, "1 more group needs attention",
+		chip(levelStatus(worst).Key, p.at("/alarms"), others, "1 more group needs attention",
 			"{} more groups need attention"),
 		chip(toneNeutral, p.inSameGroup("/orphans", paramState, stateDismissed), p.dismissed(""),
 			"1 dismissed", "{} dismissed"),

@@ -28,7 +28,7 @@ func (p *screen) incidentPage() []node {
 	return []node{
 		views.Detail("incident", all(incidentTitle(&r), subline(textf("in {}", groupName(r.Group)))),
 			block("text", views.Badge(incidentStatus(&r)), " ", p.incidentSentence(&r)),
-			when(r.IsOpen(), block("text", currentProblems(&r)), block("text", onIt(&r))),
+			when(r.IsOpen(), block("text", p.currentProblems(&r)), block("text", onIt(&r))),
 			views.Buttons(links), views.Facts(p.incidentFacts(&r)...)),
 		p.incidentTimeline(&r),
 	}

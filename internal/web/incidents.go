@@ -70,14 +70,15 @@ func (p *screen) openIncidents() *panel {
 		{Name: "For", Width: views.WidthShare},
 	}
 	return table(p, "alarms", "Open incidents", layout, list, func(r *query.Incident) views.Row {
-		return row(elementID("al", r.ID), p.incidentCell(r), views.Badge(incidentStatus(r)),
-			all(currentProblems(r), subline(onIt(r))),
+		return row(elementID("al", r.ID), p.incidentCell(r),
+			all(views.Badge(incidentStatus(r)), subline(textf("silenced until {}", p.clock(r.SilencedUntil)))),
+			all(p.currentProblems(r), subline(onIt(r))),
 			all(p.age(r.StoppedAt), rowActions(p.acknowledgeLink(r), cmp.Or(r.Group, "coordsvc"))))
 	})
 }
 
 // currentProblems renders the cause of an open incident's most urgent alarms, its other alarms, and what to do.
-func currentProblems(r *query.Incident) node {
+func (p *screen) currentProblems(r *query.Incident) node {
 	if len(r.Problems) == 0 {
 		return nodeOf("Its alarms have ended, but other work has stopped, and has not returned yet.")
 	}
@@ -85,13 +86,13 @@ func currentProblems(r *query.Incident) node {
 	others := each(r.Problems[1:], func(t health.Problem) node {
 		return subline(textf("Also, {}.", sentence(t.String())))
 	})
-	return all(sentence(first.Cause), join("", others), subline(withCommands(first.Advice)))
+	return all(p.withWorkerLinks(r.Group, first.Cause), join("", others), subline(withCommands(first.Advice)))
 }
 
 func (p *screen) pastIncidents() *panel {
 	period, _ := p.period()
 	list, err := p.Reader.Incidents(query.IncidentQuery{
-		Page: model.Page{Limit: incidentsPerPage, Cursor: p.get(paramPast)}, Group: p.group(), Open: new(false),
+		Page: model.Page{Limit: incidentsPerPage, Cursor: p.cursorOf(paramPast)}, Group: p.group(), Open: new(false),
 		Period: period,
 	})
 	p.failed(err)

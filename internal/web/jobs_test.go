@@ -53,6 +53,6 @@ func TestJobs_PageThroughAnyNumber(t *testing.T) {
 		f.must(f.Declare(t.Context(), w, coordinator.DeclareOptions{}))
 		time.Sleep(2 * time.Minute)
 		f.shows("/groups/default", "never 00:01:00 overdue job-00 Idle")
-		f.shows(f.link("/groups/default", "Next page"), "job-49 Idle")
+		f.shows(f.link("/groups/default", "Next"), "job-49 Idle")
 	})
 }

@@ -28,11 +28,11 @@ func TestPages_CountAndListEveryOneOfManyGroups(t *testing.T) {
 		}
 		f.shows("/", "(100) coordsvc", "g210 is down.", "49 more groups need attention", "Groups 40 of 260")
 		f.shows("/alarms", "Open incidents 25 of 50")
-		f.shows(f.link("/alarms", "Next page"), "Open incidents 25 of 50", "First page")
+		f.shows(f.link("/alarms", "Next"), "Open incidents 25 of 50", "Previous")
 		f.shows("/groups/g100", "50 more groups need attention")
 
 		listed := map[string]bool{}
-		for page := "/"; page != ""; page = f.link(page, "Next page") {
+		for page := "/"; page != ""; page = f.link(page, "Next") {
 			table := f.reads(page + "#fleet")
 			for _, group := range numberedGroup.FindAllString(table, -1) {
 				listed[group] = true

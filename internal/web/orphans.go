@@ -159,8 +159,9 @@ func (p *screen) orphanOutcome(o *query.Orphan) node {
 		fate = all(coloured(toneGood, enumWords(o.Resolution)), textf("by {}", o.DismissedBy), p.ago(o.ResolvedAt),
 			subline(name(o.DismissReason)))
 	case o.Resolution == model.ResolvedTakenOver:
-		fate = all(coloured(toneGood, pick(o.HandsBack, "handed back", "taken over")),
-			textf(pick(o.HandsBack, "to {}", "by {}"), p.peerLink(o.Group, p.successorOf(o))), p.ago(o.ResolvedAt))
+		successor := textf(pick(o.HandsBack, "to {}", "by {}"), p.peerLink(o.Group, p.successorOf(o)))
+		fate = all(coloured(toneGood, pick(o.HandsBack, "handed back", "taken over")), successor, p.ago(o.ResolvedAt),
+			when(successor == nil, textf("now runs on {}", covered)))
 	case o.State == model.OrphanResolved:
 		fate = all(coloured(toneGood, enumWords(o.Resolution)), p.ago(o.ResolvedAt))
 	case o.State == model.OrphanDelayed && p.hadClaims(o.Group):

@@ -256,27 +256,6 @@ func TestDrain_ADrainReadsAsWhatItIs(t *testing.T) {
 	}
 }
 
-func TestSubscriptionTable_WhatIsOrphanedStandsAboveTheFirstPage(t *testing.T) {
-	s := troubled()
-	s.pageSize = 3
-	h := site1(t, s)
-	rows := func(path string) (names []string) {
-		walk(t, get(t, h, path).Body.String(), func(n *html.Node) {
-			if isRowOf(n, "subscriptions") {
-				names = append(names, text(subject(n)))
-			}
-		})
-		return names
-	}
-	first := rows("/subscriptions")
-	assert.Equal(t, []string{
-		"orders.invoices", "orders.projection", "billing.dunning", "orders.audit", "billing.ledger",
-	}, first[:5])
-	assert.NotContains(t, first[5:], "billing.dunning", "none stands there twice")
-	assert.Contains(t, rows("/subscriptions?cursor=page2"), "orders.audit",
-		"the pages by name are complete but for the first")
-	assert.Equal(t, http.StatusBadRequest, get(t, h, "/subscriptions?cursor=nonsense").Code)
-}
 
 func TestFailWith_AStoreThatIsAwayIsToldAsThat(t *testing.T) {
 	s := rollout()

@@ -4,6 +4,7 @@ import (
 	"context"
 	"io"
 	"slices"
+	"strings"
 
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/web/views"
@@ -42,13 +43,44 @@ func table[R any](
 	t.note(when(list.Partial, "This search has read only a part of the records. The next page continues it."))
 	// These tables share a page with another list, and so have their own cursor parameters.
 	cursor := pick(id == paramClaims || id == paramFleet || id == paramPast, id, paramCursor)
-	if p.has(cursor) {
-		t.Pages = append(t.Pages, p.to("First page", p.set(cursor, "")))
-	}
-	if list.NextCursor != "" {
-		t.Pages = append(t.Pages, p.to("Next page", p.set(cursor, list.NextCursor)))
-	}
+	t.Pages = p.pageLinks(cursor, list.NextCursor)
 	return t
+}
+
+// A cursor leads only forwards. So a page's parameter has the cursors of the earlier pages too, the oldest first. If
+// that trail has grown too long, an empty cursor stands for its beginning.
+const trailSeparator, maxTrailBytes = "~", 3000
+
+// cursorOf returns the cursor of the page that a parameter names.
+func (v view) cursorOf(param string) string {
+	trail := v.get(param)
+	return trail[strings.LastIndex(trail, trailSeparator)+1:]
+}
+
+// pageLinks returns the links to a list's other pages.
+func (p *screen) pageLinks(param, next string) (links []views.Link) {
+	var trail []string
+	if p.has(param) {
+		trail = strings.Split(p.get(param), trailSeparator)
+	}
+	to := func(label string, trail []string) {
+		links = append(links, p.to(label, p.set(param, strings.Join(trail, trailSeparator))))
+	}
+	if len(trail) > 1 {
+		to("First", nil)
+	}
+	if n := len(trail); n == 1 || n > 1 && trail[n-2] != "" {
+		to("Previous", trail[:n-1])
+	}
+	if next == "" {
+		return links
+	}
+	trail = append(trail, next)
+	for len(trail) > 2 && len(strings.Join(trail, trailSeparator)) > maxTrailBytes {
+		trail = slices.Replace(trail, 0, 2, "")
+	}
+	to("Next", trail)
+	return links
 }
 
 func partOf(shown, total int) string {

@@ -225,12 +225,16 @@ func (p *screen) labelTable() node {
 		func(c *query.LabelCount) views.Row {
 			value := pick(c.Without, dim(textf("without {}", by)),
 				p.linkTo(p.with(paramLabel, by+"="+c.Value), name(cmp.Or(c.Value, `""`))))
+			only := func(count node, filter ...string) node {
+				return pick(c.Without || count == nil, count, p.linkTo(p.with(paramLabel, by+"="+c.Value).set(filter...), count))
+			}
 			cells := []any{value, all(c.Total, bar(c.Total, total, false))}
 			for _, st := range statuses() {
-				cells = append(cells, colouredCount(string(st), c.Peers[st]))
+				cells = append(cells, only(colouredCount(string(st), c.Peers[st]), paramStatus, string(st)))
 			}
 			return row(elementID("l", c.Value, strconv.FormatBool(c.Without)),
-				append(cells, colouredCount(toneWarning, c.Overdue), colouredCount(toneAttention, c.Orphaned))...)
+				append(cells, only(colouredCount(toneWarning, c.Overdue), paramFlag, flagOverdue),
+					colouredCount(toneAttention, c.Orphaned))...)
 		})
 	t.Title = textf("By {}", by)
 	t.Count = ""

@@ -140,14 +140,14 @@ func planContent(plan *state.Plan) string {
 // askPlan builds the confirmation for creating a plan. Applying it is a separate action.
 func (f *form) askPlan() (*confirmation, error) {
 	q := newConfirmation("Make the plan", textf("Plan takeovers for the open orphans?"))
-	group := f.withNotes(f.groupField(paramIn, ""), func(g query.GroupSummary) string {
+	group := f.withNotes(f.groupChoice(""), func(g query.GroupSummary) string {
 		return countNoun(g.OpenOrphans, "open orphan", "open orphans")
 	})
 	group.Required = true
 	group.Value = f.values.Get(paramGroup)
 	q.needsToken = true
 	q.Effects = nodes("A plan is a proposal. Nothing is assigned until you apply it.",
-		"It gives a group's unclaimed, unassigned orphans to healthy workers that are neither stuck nor asked to drain.")
+		"It gives a group's unclaimed, unassigned orphans to the healthy workers that can take them.")
 	q.Fields = []views.Field{group, selectField(paramStrategy, "Strategy",
 		string(model.StrategyLeastLoaded), "Least loaded: the worker with the fewest subscriptions",
 		string(model.StrategySticky), "Sticky: the worker that claimed it last, else the least loaded",

@@ -44,7 +44,7 @@ type Webhooks interface {
 	Failing() int
 	Create(ctx context.Context, req webhook.Registration) (webhook.Webhook, error)
 	Get(id string) (webhook.Webhook, error)
-	List(page model.Page) (model.List[webhook.Webhook], error)
+	TroubleFirst(page model.Page) (model.List[webhook.Webhook], error)
 	Patch(ctx context.Context, id string, req webhook.Patch) (webhook.Webhook, error)
 	Delete(ctx context.Context, id string) error
 	Test(ctx context.Context, id string) (state.Delivery, error)

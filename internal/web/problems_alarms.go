@@ -24,7 +24,7 @@ type alarmRow struct {
 func (p *screen) renderAlarmRow(group string, t *health.Problem, a *alarmRow) views.Row {
 	r := row(elementID("t", group, string(t.Event), string(t.Outage)), p.linkTo(a.details, a.subject),
 		all(views.Badge(status(toneAlarm, capitalise(a.label))), subline(textf("for {}", p.age(t.Since)))),
-		all(sentence(t.Cause), subline(withCommands(t.Advice))),
+		all(p.withWorkerLinks(group, t.Cause), subline(withCommands(t.Advice))),
 		all(rowActions(a.remedies, a.subject), subline(views.Help(p.BasePath, a.help))))
 	r.Key = toneAlarm
 	r.Urgent = true

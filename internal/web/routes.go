@@ -74,7 +74,7 @@ func public(p string) bool {
 
 // Paths returns every path that the dashboard serves. A trailing slash means that an ID or a file name follows.
 func Paths() []string {
-	paths := []string{livePath, iconPath, staticPrefix}
+	paths := []string{livePath, iconPath, groupNamesPath, staticPrefix}
 	paths = slices.AppendSeq(paths, maps.Keys(new(site).loginHandlers()))
 	for _, page := range routes() {
 		paths = append(paths, page.path)
@@ -97,6 +97,8 @@ func (s *site) dispatch(w http.ResponseWriter, r *http.Request, path string) {
 	switch {
 	case path == livePath:
 		s.live(w, r)
+	case path == groupNamesPath:
+		s.suggestGroups(w, r)
 	case path == iconPath:
 		s.icon(w, r)
 	case strings.HasPrefix(path, staticPrefix) && s.assets.serve(w, r, strings.TrimPrefix(path, staticPrefix)):

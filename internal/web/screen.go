@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"net/http"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -157,43 +158,6 @@ func partsOf(parts []model.PartHealth) node {
 	})))
 }
 
-// groupSwitch renders the selector of a group. On a list, it keeps that list and its filters. Elsewhere it opens the
-// group's page, or the list of all groups.
-func (p *screen) groupSwitch() node {
-	if p.noLiveUpdates || p.sum.Groups == nil {
-		return nil
-	}
-	to := p.at("/groups")
-	if p.id == "" && slices.ContainsFunc(groupTabs(), p.isAt) && p.route != "/rollouts" || p.route == "/alarms" {
-		to = p.with(paramGroup, "")
-	}
-	f := p.groupField(paramGroup, "All groups")
-	return views.GroupSwitch(p.BasePath+to.route, to.hidden(), withSelected(f, p.group()))
-}
-
-// groupField returns a select element for a group. If none is not "", it labels a choice for all groups. With too many
-// groups, it returns a text field.
-func (p *screen) groupField(name, none string) views.Field {
-	if p.sum.TotalGroups > query.MaxGroups {
-		return views.Field{Name: name, Label: "Group", Max: "255"}
-	}
-	options := pick(none != "" && (!p.reader.isLimited() || len(p.sum.Groups) > 1), []string{"", none}, nil)
-	for _, group := range p.sum.GroupNames {
-		options = append(options, group, group)
-	}
-	return selectField(name, "Group", options...)
-}
-
-// withNotes adds a note to each choice of a groupField.
-func (p *screen) withNotes(f views.Field, note func(query.GroupSummary) string) views.Field {
-	for i := range f.Choices {
-		if c := &f.Choices[i]; c.Value != "" {
-			c.Label += " · " + note(p.summaryOf(c.Value))
-		}
-	}
-	return f
-}
-
 // groups returns the groups that the URL selects.
 func (p *screen) groups() []query.GroupSummary {
 	return slices.DeleteFunc(slices.Clone(p.sum.Groups), func(g query.GroupSummary) bool {
@@ -216,6 +180,23 @@ func (p *screen) peerLink(group, id string) node {
 		return p.shortPeerLink(group, id)
 	}
 	return p.linkTo(p.record("/peers", group, id), podName(id))
+}
+
+// possibleID matches the words of a sentence that may be a worker's id. A plain word or a number is not taken for one.
+var possibleID = regexp.MustCompile(`[^\s,;:()]*(\pL[-_./@\d]+|\d[-_./@]*\pL)[^\s,;:()]*[\pL\d]|\pL+\d`)
+
+// withWorkerLinks is like sentence, and links the workers that the text names.
+func (p *screen) withWorkerLinks(group, text string) node {
+	var parts []node
+	done := 0
+	for _, at := range possibleID.FindAllStringIndex(text, -1) {
+		id := text[at[0]:at[1]]
+		if _, err := p.Reader.Peer(model.PeerKey{Group: group, InstanceID: id}); err == nil {
+			parts = append(parts, sentence(text[done:at[0]]), p.linkTo(p.record("/peers", group, id), name(id)))
+			done = at[1]
+		}
+	}
+	return join("", append(parts, sentence(text[done:])))
 }
 
 // shortPeerLink leaves out the prefix that all workers of the group share, if the name is long.

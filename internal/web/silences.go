@@ -39,7 +39,12 @@ func (p *screen) silences() node {
 					rowActions(p.actionLink("End", "end-silence", paramSilence, s.ID), silenceScope(s)),
 				),
 			)
-		}).links(p.actionLink("Silence deliveries", "silence")...).ifEmpty("Nothing is silenced.")
+		}).links(p.actionLink("Silence deliveries", "silence", p.groupPair()...)...).ifEmpty("Nothing is silenced.")
+}
+
+// groupPair returns the parameter of the group in view, if there is one.
+func (p *screen) groupPair() []string {
+	return pick(p.has(paramGroup), []string{paramGroup, p.group()}, nil)
 }
 
 func silenceColumns() []views.Column {
@@ -58,13 +63,17 @@ func (f *form) askSilence() (*confirmation, error) {
 	q.needsToken = true
 	q.Effects = nodes("Choose a group, workers or subscriptions. To silence everything, enter * for workers.",
 		"No webhook is called about them. Orphans are still detected, shown and claimed.", afterSilence)
+	group := f.withNotes(f.groupChoice(pick(f.isOfTeam(), "", "Any group")), func(g query.GroupSummary) string {
+		_, total := withShownStatuses(g)
+		return countNoun(total, "worker", "workers")
+	})
+	if chosen := f.values.Get(paramGroup); chosen != "" {
+		group = withSelected(group, chosen)
+	}
 	q.Fields = []views.Field{
-		f.withNotes(f.groupField(paramIn, "Any group"), func(g query.GroupSummary) string {
-			_, total := withShownStatuses(g)
-			return countNoun(total, "worker", "workers")
-		}),
-		{Name: paramPeers, Label: "Workers", Hint: "A pattern of instance ids with * and ?; empty for any", Max: "255"},
-		{Name: paramSubs, Label: "Subscriptions", Hint: "A pattern; empty for any", Max: "512"},
+		group,
+		{Name: paramPeers, Key: "instance_id", Label: "Workers", Hint: "A pattern of instance ids with * and ?; empty for any", Max: "255"},
+		{Name: paramSubs, Key: "subscription", Label: "Subscriptions", Hint: "A pattern; empty for any", Max: "512"},
 		selectField(
 			paramFor,
 			"For",

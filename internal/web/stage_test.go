@@ -59,6 +59,12 @@ func (s *stage) Groups(query.GroupQuery) (list model.List[query.GroupSummary], e
 	return list, nil
 }
 
+func (s *stage) GroupNames(team model.Team, text string, _ int) []string {
+	return slices.DeleteFunc(slices.Clone(s.Summary().GroupNames), func(group string) bool {
+		return !team.Has(group) || !strings.Contains(group, text)
+	})
+}
+
 func (s *stage) RankedGroups(q query.GroupQuery) (list model.List[query.GroupSummary], err error) {
 	groups := s.Summary().Groups
 	rank := func(g *query.GroupSummary) int {
@@ -122,6 +128,7 @@ func (s *stage) Peers(q query.PeerQuery) (model.List[query.Peer], error) {
 }
 
 func (s *stage) withTimeout(p query.Peer) query.Peer {
+	p.CanTakeOver = p.Status == model.StatusHealthy && !p.Stuck && len(p.Directives) == 0
 	for _, g := range s.summary.Groups {
 		if g.Group == p.Group {
 			p.HeartbeatTimeout = g.HeartbeatTimeout

@@ -22,8 +22,8 @@ var stories = []story{
 	{"many-groups", "/peers?group=group-7&q=nobody", manyGroups, "No worker matches."},
 	{"paused-local", "/?refresh=off&time=local", rollout, "It shows the state at 12:03:11"},
 	{"resolved-too", "/peers/orders-worker-7d9f4-9bbrt?group=orders&orphans=all", draining, "taken over"},
-	{"page-1", "/", func() *stage { s := rollout(); s.pageSize = 5; return s }, "Next page"},
-	{"page-2", "/?cursor=page2", func() *stage { s := rollout(); s.pageSize = 5; return s }, "First page"},
+	{"page-1", "/", func() *stage { s := rollout(); s.pageSize = 5; return s }, "Next"},
+	{"page-2", "/?cursor=page2", func() *stage { s := rollout(); s.pageSize = 5; return s }, "Previous"},
 	{"peer-draining", "/peers/orders-worker-7d9f4-9bbrt?group=orders", rollout, ""},
 	{"peer-overdue", "/peers/orders-worker-7d9f4-2xkqp?group=orders", rollout, "Overdue"},
 	{"peer-unknown", "/peers/shipping-poller-e?group=shipping", rollout, "None reported."},
@@ -41,7 +41,7 @@ var stories = []story{
 	{"peers-unmatched", "/peers?q=nobody", rollout, "No worker matches."},
 	{
 		"peers-page-2", "/peers?cursor=page2&sort=name", func() *stage { s := rollout(); s.pageSize = 5; return s },
-		"First page",
+		"Previous",
 	},
 	{"peers-troubled", "/peers", troubled, "connection refused by 10.0.0.7:5672"},
 	{"peers-hostile", "/peers?by=version&label=%3Ci%3E%3D%22%3E%3Cb%3E", hostile, `<i>="><b>`},
@@ -214,7 +214,7 @@ var stories = []story{
 	{"delivery-dead", "/webhooks/deliveries/msg_4", hooked, "attempts exhausted"},
 	{"delivery-held", "/webhooks/deliveries/msg_6", hooked, "held: the webhook is disabled"},
 	{"delivery-missing", "/webhooks/deliveries/msg_0", hooked, "No such delivery"},
-	{"delivery-hostile", "/webhooks/deliveries/%22%3E%3Ci%3E", hostileHooks, `for the webhook "><script>`},
+	{"delivery-hostile", "/webhooks/deliveries/%22%3E%3Ci%3E", hostileHooks, `to "><script>`},
 	{"system", "/system", replicated, ""},
 	{"system-alone", "/system", newStage, "No events in the journal."},
 	{"system-troubled", "/system", troubled, "Unavailable"},
@@ -304,7 +304,7 @@ var stories = []story{
 	{"act-assign-claimed", "/actions/assign?orphan=o4", rollout, "holds the claim on it"},
 	{
 		"act-assign-nobody", "/actions/assign?orphan=orp_03",
-		func() *stage { s := crowded(); s.peers = s.peers[:24]; return s }, "No healthy worker is in this group",
+		func() *stage { s := crowded(); s.peers = s.peers[:24]; return s }, "No worker of this group can take it over",
 	},
 	{
 		"act-assign-hostile", "/actions/assign?orphan=%22%3E%3Cscript%3E", hostile,

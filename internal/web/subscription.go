@@ -142,7 +142,7 @@ func (p *screen) successorCandidates(s *query.Subscription) node {
 	p.failed(err)
 	peers = slices.DeleteFunc(peers, func(x query.Peer) bool { return slices.Contains(s.ServedBy, x.InstanceID) })
 	if len(peers) == 0 {
-		return span("late", "No other worker of its group is healthy.")
+		return span("late", "No other worker of its group can take it over.")
 	}
 	return all(items("named", each(peers[:min(len(peers), namesShown)], func(x query.Peer) node {
 		return all(p.peerLink(x.Group, x.InstanceID), dim(peerLoad(&x)))

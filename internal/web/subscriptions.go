@@ -2,17 +2,14 @@ package web
 
 import (
 	"cmp"
-	"slices"
 
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/query"
-	"github.com/coordsvc/coordsvc/internal/rules/health"
 	"github.com/coordsvc/coordsvc/internal/state"
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
 
-// urgentShown limits the orphaned subscriptions that are listed before the first page.
-const subscriptionsPerPage, urgentShown = 50, 25
+const subscriptionsPerPage = 50
 
 // subscriptions renders the list of subscriptions and their workers. Those that are not running come first.
 func (p *screen) subscriptions() []node {
@@ -21,17 +18,7 @@ func (p *screen) subscriptions() []node {
 	})
 	p.failed(err)
 	parts := []node{p.filter("Search subscriptions")}
-	if p.has(paramQ) {
-		slices.SortStableFunc(list.Items, byUrgency)
-	} else if !p.has(paramCursor) {
-		urgent := p.urgentSubscriptions()
-		list.Items = slices.Concat(urgent, slices.DeleteFunc(list.Items, func(a query.Subscription) bool {
-			return slices.ContainsFunc(
-				urgent,
-				func(b query.Subscription) bool { return a.Group == b.Group && a.Name == b.Name },
-			)
-		}))
-		list.Total = max(list.Total, len(list.Items))
+	if !p.has(paramQ, paramCursor) {
 		parts = append(parts, p.worstProblems(p.groups(), true), p.lagTable(nil))
 	}
 	t := table(p, "subscriptions", "Subscriptions", subscriptionColumns(), list,
@@ -52,37 +39,6 @@ func subscriptionColumns() []views.Column {
 		{Name: "Runs on", Width: views.WidthFate, Wide: true},
 		{Name: "Cause", Width: views.WidthOwner, Wide: true},
 	}
-}
-
-// urgentSubscriptions returns the watched subscriptions that have an unresolved or a dismissed orphan.
-func (p *screen) urgentSubscriptions() (list []query.Subscription) {
-	seen := map[model.SubscriptionKey]bool{}
-	add := func(group, name string) {
-		key := model.SubscriptionKey{Group: group, Subscription: name}
-		if s, err := p.Reader.Subscription(key); err == nil && !seen[key] { // it may have gone meanwhile
-			list = append(list, s)
-			seen[key] = true
-		}
-	}
-	for _, q := range []query.OrphanQuery{{State: unresolved(), MostUrgent: true, Unplaced: true}, {Unattended: true}} {
-		q.Limit = urgentShown
-		q.Group = p.group()
-		orphans, err := p.Reader.Orphans(q)
-		p.failed(err)
-		for i := range orphans.Items {
-			add(orphans.Items[i].Group, orphans.Items[i].Subscription)
-		}
-	}
-	slices.SortStableFunc(list, byUrgency)
-	return list
-}
-
-// byUrgency compares subscriptions by state. Within a state, those that need an operator come first.
-func byUrgency(a, b query.Subscription) int {
-	rank := func(s *health.Status) int {
-		return 2*slices.Index(health.States(), s.State) + pick(s.NeedsPerson, 0, 1)
-	}
-	return rank(&a.Status) - rank(&b.Status)
 }
 
 func subscriptionStatus(s *query.Subscription) views.Status {

@@ -59,8 +59,14 @@ func signedDuration(d time.Duration) string {
 	return "+" + durationText(max(d, 0))
 }
 
-// capitalise capitalises the first letter. It is only for our own words, which are ASCII.
-func capitalise(s string) string { return strings.ToUpper(s[:min(1, len(s))]) + s[min(1, len(s)):] }
+// capitalise capitalises the first letter, unless a setting's name such as min_workers begins the text. It is only for
+// our own words, which are ASCII.
+func capitalise(s string) string {
+	if first, _, _ := strings.Cut(s, " "); s == "" || strings.Contains(first, "_") {
+		return s
+	}
+	return strings.ToUpper(s[:1]) + s[1:]
+}
 
 func countNoun(n int, one, many string) string {
 	if n == 1 {

@@ -1,7 +1,9 @@
 package webhook
 
 import (
+	"bytes"
 	"encoding/base64"
+	"encoding/json"
 	"maps"
 	"net/url"
 	"slices"
@@ -29,4 +31,18 @@ func withoutSecrets(w *state.Webhook, response string) string {
 		}
 	}
 	return response
+}
+
+// sentText returns what is kept of the bodies for a chat or a pager. A program's body is the stored event.
+func sentText(w *state.Webhook, bodies [][]byte) string {
+	const maxBytes = 8 << 10
+	if w.Format == "" {
+		return ""
+	}
+	text := string(bytes.Join(bodies, []byte("\n")))
+	if w.RoutingKey != "" {
+		quoted, _ := json.Marshal(w.RoutingKey) //nolint:errchkjson // a string
+		text = strings.ReplaceAll(text, string(quoted), `"`+redacted+`"`)
+	}
+	return strings.ToValidUTF8(text[:min(len(text), maxBytes)], "")
 }

@@ -24,3 +24,10 @@ func TestExcerpt_HidesASecretThatTheCutWouldSplit(t *testing.T) {
 	body := strings.Repeat(".", excerptBytes-8) + "r0ut1ngk3y"
 	assert.NotContains(t, excerpt(&state.Webhook{RoutingKey: "r0ut1ngk3y"}, strings.NewReader(body)), "r0ut")
 }
+
+func TestSentText_HasNoRoutingKey(t *testing.T) {
+	t.Parallel()
+	pager := &state.Webhook{Format: state.FormatPagerDuty, RoutingKey: "key"}
+	assert.JSONEq(t, `{"routing_key":"[redacted]"}`, sentText(pager, [][]byte{[]byte(`{"routing_key":"key"}`)}))
+	assert.Empty(t, sentText(&state.Webhook{}, [][]byte{[]byte(`{}`)}), "a program's body is the stored event")
+}

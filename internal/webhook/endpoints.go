@@ -73,7 +73,14 @@ func (e *Webhooks) Create(ctx context.Context, req Registration) (Webhook, error
 	if err != nil {
 		return Webhook{}, err
 	}
-	if err := e.ledger.Change(ctx, func(d *state.Draft) error { return e.put(d, w) }); err != nil {
+	err = e.ledger.Change(ctx, func(d *state.Draft) error {
+		var f fieldErrors
+		if e.patchNames(&d.State, w, &Patch{Name: &req.Name}, &f); f.err() != nil {
+			return f.err()
+		}
+		return e.put(d, w)
+	})
+	if err != nil {
 		return Webhook{}, err
 	}
 	v := e.view(w)
@@ -150,24 +157,42 @@ func (e *Webhooks) Failing() (n int) {
 
 // List pages through the endpoints in order of registration.
 func (e *Webhooks) List(page model.Page) (model.List[Webhook], error) {
-	var list model.List[Webhook]
+	return e.listBy(page, func(w *state.Webhook) string { return w.ID })
+}
+
+// TroubleFirst is like List, but begins with the broken webhooks, and then the failing ones.
+func (e *Webhooks) TroubleFirst(page model.Page) (model.List[Webhook], error) {
+	return e.listBy(page, func(w *state.Webhook) string {
+		switch {
+		case !w.BrokenSince.IsZero():
+			return "0" + w.ID
+		case w.Enabled && !w.FailingSince.IsZero():
+			return "1" + w.ID
+		}
+		return "2" + w.ID
+	})
+}
+
+func (e *Webhooks) listBy(page model.Page, sortKey func(*state.Webhook) string) (model.List[Webhook], error) {
 	limit, after, err := page.Parse("webhooks")
 	if err != nil {
-		return list, err
+		return model.List[Webhook]{}, err
 	}
-	last := ""
-	for id, w := range e.ledger.View().Webhooks.All() {
-		if w.Deleted || !e.owns(w) {
-			continue
+	byKey := map[string]*state.Webhook{}
+	for _, w := range e.ledger.View().Webhooks.All() {
+		if !w.Deleted && e.owns(w) {
+			byKey[sortKey(w)] = w
 		}
-		list.Total++
+	}
+	list := model.List[Webhook]{Total: len(byKey)}
+	for key, w := range state.Sorted(byKey).From(after) {
 		switch {
-		case id <= after:
-		case len(list.Items) < limit:
-			list.Items = append(list.Items, e.view(w))
-			last = id
-		case list.NextCursor == "":
-			list.NextCursor = model.Cursor("webhooks", last)
+		case key == after:
+		case len(list.Items) == limit:
+			list.NextCursor = model.Cursor("webhooks", after)
+			return list, nil
+		default:
+			list.Items, after = append(list.Items, e.view(w)), key
 		}
 	}
 	return list, nil
@@ -183,7 +208,7 @@ func (e *Webhooks) view(w *state.Webhook) Webhook {
 		Description: w.Description, Enabled: w.Enabled, DisabledReason: w.DisabledReason, DisabledAt: w.DisabledAt,
 		CreatedAt: w.CreatedAt, UpdatedAt: w.UpdatedAt, Format: string(w.Format),
 		Template: w.Template, RemindEvery: w.RemindEvery, Concurrency: w.Concurrency, PingedAt: w.PingedAt,
-		BrokenSince: w.BrokenSince, BrokenReason: notify.WhyBroken(w), AddedBy: w.AddedBy,
+		BrokenSince: w.BrokenSince, BrokenReason: notify.WhyBroken(w), AddedBy: w.AddedBy, FailedPing: w.FailedPing,
 		Counts: Counts{
 			Pending: notify.CountPending(s, w.ID), Delivered: s.Deliveries.Count(w.ID, "delivered"),
 			Dead: s.Deliveries.Count(w.ID, "dead"), FailingSince: w.FailingSince,

@@ -1,6 +1,7 @@
 package webhook
 
 import (
+	"cmp"
 	"context"
 	"time"
 
@@ -34,16 +35,19 @@ func (e *Webhooks) ping(ctx context.Context, id string) attemptResult {
 	}
 	a, v, err := e.client.send(ctx, w, &state.Delivery{ID: newTestEventID(), WebhookID: id}, nil)
 	e.opts.Metrics.Attempt(v.outcome, a.Duration)
-	if err != nil || v.success == w.FailingSince.IsZero() {
+	if err != nil || v.success && w.FailingSince.IsZero() {
 		return end
 	}
 	var failingSince time.Time
+	var failed *state.Attempt
 	if !v.success {
-		failingSince = a.At.UTC()
-		e.log.WarnContext(ctx, "ping failed", "webhook_id", id, "error", a.Error)
+		failingSince, failed = cmp.Or(w.FailingSince, a.At.UTC()), &a
+		if w.FailingSince.IsZero() {
+			e.log.WarnContext(ctx, "ping failed", "webhook_id", id, "error", a.Error)
+		}
 	}
 	// If this is not stored, the next ping tries again.
-	_ = e.changeAsService(ctx, id, func(w *state.Webhook, _ time.Time) { w.FailingSince = failingSince })
+	_ = e.changeAsService(ctx, id, func(w *state.Webhook, _ time.Time) { w.FailingSince, w.FailedPing = failingSince, failed })
 	return end
 }
 

@@ -231,6 +231,7 @@ func (e *Webhooks) attempt(ctx context.Context, w *state.Webhook, t *sendStep) a
 	a.Rejected = !v.success && isRejection(&a, t.othersWorked)
 	a.TimedOut = v.outcome == OutcomeTimeout
 	result.Attempt = a
+	result.Sent = sentText(w, c.bodies)
 	result.Success = v.success
 	result.Gone = v.gone
 	result.Throttled = a.Status == http.StatusTooManyRequests

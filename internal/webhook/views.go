@@ -34,6 +34,8 @@ type Registration struct {
 	// RemindEvery and Concurrency are as in state.Webhook.
 	RemindEvery time.Duration
 	Concurrency int
+	// Name is optional, and must be free. Only Create reads it.
+	Name string
 	// Disabled creates the webhook in the disabled state.
 	Disabled bool
 	// Source is as in model.Origin. Applied is true if the request comes from `coordsvc apply`.
@@ -83,7 +85,9 @@ type Webhook struct {
 	RemindEvery time.Duration
 	Concurrency int
 	PingedAt    time.Time
-	EventTypes  []string
+	// FailedPing is as in state.Webhook. Its response is only for those who may edit the webhook.
+	FailedPing *state.Attempt
+	EventTypes []string
 	// Groups is empty for every group. That of a team may have patterns.
 	Groups []string
 	// Headers has every value redacted.

@@ -87,7 +87,7 @@
       if (el.hasAttribute("data-age")) {
         put(el, aged(Math.max(0, Math.floor((now - t) / 1000))));
       } else if (el.hasAttribute("data-overdue")) {
-        put(el, "+" + aged(Math.max(0, Math.floor((now - t) / 1000))));
+        put(el, aged(Math.max(0, Math.floor((now - t) / 1000))) + " over");
       } else if (el.hasAttribute("data-deadline")) {
         put(el, span(Math.max(0, Math.ceil((t - now) / 1000))));
       } else if (el.hasAttribute("data-left")) {

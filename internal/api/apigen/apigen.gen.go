@@ -840,6 +840,10 @@ type Delivery struct {
 	// NextAttemptAt While pending.
 	NextAttemptAt *time.Time `json:"next_attempt_at"`
 
+	// Sent The first 8 KiB that the last attempt sent to a webhook with a `format`, without the routing key. Only a
+	// token that may edit the webhook gets it.
+	Sent *string `json:"sent,omitempty"`
+
 	// Status A `pending` delivery is due at `next_attempt_at`, and waits while the webhook is disabled. A `delivered` one got a 2xx. A `dead` one was given up, and you can retry it.
 	Status DeliveryStatus `json:"status"`
 

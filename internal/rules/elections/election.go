@@ -35,6 +35,7 @@ func (r Rules) Acquire(
 	}
 	if old != nil {
 		e.Epoch = max(e.Epoch, old.Epoch+1)
+		e.Candidates = old.Candidates
 	}
 	if old.Active() { // the leader only changes the length of its lease
 		e.Epoch = old.Epoch

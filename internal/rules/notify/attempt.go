@@ -1,6 +1,7 @@
 package notify
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -21,6 +22,8 @@ type AttemptResult struct {
 	// rescheduled it meanwhile.
 	Due     time.Time
 	Attempt state.Attempt
+	// Sent is as in state.Delivery, or "" if nothing was sent.
+	Sent string
 	// Success is true for a 2xx response. Gone is true for 410, which disables the webhook.
 	Success, Gone bool
 	// Throttled is true for 429.
@@ -145,6 +148,7 @@ func addAttempt(one *state.Delivery, s *AttemptResult) {
 	}
 	one.Attempts = append(slices.Clone(one.Attempts[max(0, kept+1-maxAttempts):kept]), s.Attempt)
 	one.AttemptCount++
+	one.Sent = cmp.Or(s.Sent, one.Sent)
 	if s.Extra {
 		one.ExtraAt = s.Attempt.At.UTC()
 	}

@@ -78,16 +78,21 @@ func (r Rules) findVacancies(
 	return found, omitted
 }
 
-func canTakeOver(s *state.State, p *state.Peer) bool {
-	return p != nil && p.Status == model.StatusHealthy && p.Stuck == nil && p.Placement == nil && !p.IsReplacement() &&
-		s.Directives.Get(state.Name(p.Group, p.ID, string(model.DirectiveDrain))) == nil
+// CanTakeOver reports whether it makes sense to ask a peer to take an orphan. It must be healthy, and pick its own
+// subscriptions. A job's run will end, and a peer without work that stands in an election runs only what that gives it.
+func CanTakeOver(s *state.State, p *state.Peer) bool {
+	switch {
+	case p == nil, p.Status != model.StatusHealthy, p.Stuck != nil, p.Placement != nil, p.IsReplacement(),
+		p.IsJobRun(), p.Transient, len(p.Serves) == 0 && s.Elections.HasCandidate(p.Group, p.ID):
+		return false
+	}
+	return s.Directives.Get(state.Name(p.Group, p.ID, string(model.DirectiveDrain))) == nil
 }
 
-// Candidates lists the peers of a group to which a plan may assign subscriptions. A candidate is a healthy peer that
-// picks its own subscriptions. Replacements are left out, and so are peers that are stuck or have been asked to drain.
+// Candidates lists the peers of a group to which a plan may assign subscriptions.
 func Candidates(s *state.State, group string) (able []model.Candidate) {
 	for _, p := range s.Peers.All(group) {
-		if !canTakeOver(s, p) {
+		if !CanTakeOver(s, p) {
 			continue
 		}
 		n := len(p.Serves)
@@ -217,7 +222,7 @@ func (r Rules) whyOutdated(d *state.Draft, group string, c *model.Choice) string
 	switch {
 	case !r.isVacant(&d.State, d.Now, group, &c.Vacancy):
 		return fmt.Sprintf("subscription %q is running, claimed, assigned or orphaned again", c.Subscription)
-	case !canTakeOver(&d.State, d.Peers.Get(state.Name(group, c.TargetInstanceID))):
+	case !CanTakeOver(&d.State, d.Peers.Get(state.Name(group, c.TargetInstanceID))):
 		return fmt.Sprintf("worker %q cannot take work over any more", c.TargetInstanceID)
 	}
 	return ""

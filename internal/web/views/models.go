@@ -133,8 +133,12 @@ type Hidden struct{ Name, Value string }
 // Field is a line of text, a select if it has Choices, or a checkbox.
 type Field struct {
 	Name, Label, Hint, Value, Max, Placeholder string
-	Choices                                    []Choice
-	Required, Checkbox, Multiline              bool
+	// Key is the field's name in the API's errors, if that is not Name.
+	Key                           string
+	Choices                       []Choice
+	Required, Checkbox, Multiline bool
+	// SuggestsGroups makes the browser suggest the names of groups while the user types.
+	SuggestsGroups bool
 }
 
 // Choice is one option of a select.
