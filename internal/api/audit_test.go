@@ -154,8 +154,8 @@ func TestListAudit_ShowsThatASecretChangedButNotTheSecret(t *testing.T) {
 		"url": "http://127.0.0.1:9/in?key=two", "headers": fields{"X-Key": "two", "X-Same": "same"},
 	})
 	const both = `{"url": "http://127.0.0.1:9/[redacted]", "headers.X-Key": "[redacted]"}`
-	assert.JSONEq(t, `[{"kind": "webhook", "name": "`+made.ID+`", "partial": false, "before": `+both+`, "after": `+both+`}]`,
-		h.newestChanges())
+	assert.JSONEq(t, `[{"kind": "webhook", "name": "`+made.ID+`", "partial": false,
+		"label": "http://127.0.0.1:9/[redacted]", "before": `+both+`, "after": `+both+`}]`, h.newestChanges())
 	h.want(http.StatusNoContent, http.MethodDelete, "/v1/webhooks/"+made.ID, nil)
 	assert.Nil(t, h.audit("").Items[0].Changes[0].After)
 }

@@ -79,7 +79,8 @@ func auditTable(all []rest.AuditRecord, search string) table {
 func changesOf(r *rest.AuditRecord) (changes []model.Change) {
 	for _, c := range r.Changes {
 		changes = append(changes, model.Change{
-			Kind: c.Kind, Name: c.Name, Label: textOr(c.Label, ""), Before: wire.Value(c.Before), After: wire.Value(c.After),
+			Kind: c.Kind, Name: c.Name, Label: textOr(c.Label, ""),
+			Before: wire.Value(c.Before), After: wire.Value(c.After),
 		})
 	}
 	return changes

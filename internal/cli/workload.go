@@ -153,7 +153,7 @@ func placementNote(p *rest.Placement) string {
 		note(s.RunRequested, "a run is requested")
 	}
 	note(p.LeftBy != nil, "left by "+textOr(p.LeftBy, ""))
-	note(p.RetryAt != nil, "waits until "+timestamp(p.RetryAt))
+	note(p.RetryAt != nil && p.Pause == nil, "waits until "+timestamp(p.RetryAt))
 	if p.Pause != nil {
 		note(p.Pause.Reason != cause, fmt.Sprintf("paused: %q", p.Pause.Reason))
 		note(p.Pause.Until != nil, "until "+timestamp(p.Pause.Until))

@@ -53,10 +53,13 @@ func decodeFields(text json.RawMessage, into *map[string]any) {
 	_ = decoder.Decode(into) // an object that does not exist has no fields
 }
 
-// describeListChange returns "" unless items have come or gone.
+// describeListChange returns "" unless a list has changed in part.
 func describeListChange(before, after any) string {
 	was, _ := before.([]any)
 	is, _ := after.([]any)
+	if len(was) == 0 || len(is) == 0 { // an empty list often stands for all
+		return ""
+	}
 	var parts []string
 	add := func(verb string, list, other []any) {
 		list = slices.DeleteFunc(slices.Clone(list), func(item any) bool { return slices.Contains(other, item) })

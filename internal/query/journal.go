@@ -107,7 +107,7 @@ func (rd *Reader) Events(q EventQuery) (model.List[JournalEntry], error) {
 	selected := v.Events.Select(groups, q.InstanceID, q.MatchesType).Between(q.Since, q.Until)
 	searches := q.Q+q.Subscription != ""
 	words, names := searchFor(q.Q), SubscriptionFilter(q.Subscription)
-	found := func(e *state.Event) bool { return names(e.JSON) && (words == nil || words.findsInEvent(e.JSON)) }
+	found := func(e *state.Event) bool { return names(e.JSON) && (words == nil || words.findsInEvent(e)) }
 	list.Partial = searches && selected.Len > MaxExamined
 	q.Q = "" // found applies the search, so Matches must not apply it again
 	if !searches {

@@ -3,8 +3,13 @@ package query
 import (
 	"bytes"
 	"encoding/json/jsontext"
+	"regexp"
 	"slices"
 	"strings"
+	"sync"
+
+	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/state"
 )
 
 // search has the words of a search in the audit or the journal, in lower case.
@@ -24,13 +29,14 @@ func (s search) finds(text string) bool {
 	return !slices.ContainsFunc(s, func(word string) bool { return !strings.Contains(text, word) })
 }
 
-// findsInEvent searches an event's type and the texts of its data.
-func (s search) findsInEvent(event []byte) bool {
+// findsInEvent searches an event's type, the words of its sentence, and the texts of its data.
+func (s search) findsInEvent(e *state.Event) bool {
+	event, sentence := e.JSON, sentenceOf(e)
 	// Decoding is slow, and a word can be missing from the JSON only if that has escapes.
-	if !bytes.ContainsRune(event, '\\') && !s.finds(string(event)) {
+	if !bytes.ContainsRune(event, '\\') && !s.finds(sentence+string(event)) {
 		return false
 	}
-	var texts []string
+	texts := []string{sentence}
 	decoder := jsontext.NewDecoder(bytes.NewReader(event))
 	for token, err := decoder.ReadToken(); err == nil; token, err = decoder.ReadToken() {
 		container, length := decoder.StackIndex(decoder.StackDepth())
@@ -45,8 +51,29 @@ func (s search) findsInEvent(event []byte) bool {
 	return s.finds(strings.Join(texts, "\n"))
 }
 
+var placeholder = regexp.MustCompile(`\{\w+\}`)
+
+// sentenceOf returns the fixed words with which the dashboard tells of an event.
+func sentenceOf(e *state.Event) string {
+	switch {
+	case bytes.Contains(e.JSON, []byte(`"hands_back":true`)):
+		return "hand-back handed back\n"
+	case e.Type == model.EventPeerTerminated && bytes.Contains(e.JSON, []byte(model.IntentHealthFailure)):
+		return "crashed\n"
+	}
+	return sentences()[e.Type]
+}
+
+var sentences = sync.OnceValue(func() map[model.EventType]string {
+	byType := map[model.EventType]string{}
+	for _, t := range model.EventTypes() {
+		byType[t] = placeholder.ReplaceAllString(t.Spec().Sentence, "") + "\n"
+	}
+	return byType
+})
+
 // isOpaque reports whether a value is a time or a generated id, whose digits a short word would match by chance.
 func isOpaque(at jsontext.Pointer) bool {
 	key := at.LastToken()
-	return strings.HasSuffix(key, "_at") || slices.Contains([]string{"deadline", "last_seen", "since", "incarnation"}, key)
+	return strings.HasSuffix(key, "_at") || key == "deadline" || key == "last_seen" || key == "incarnation"
 }

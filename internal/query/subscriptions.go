@@ -100,7 +100,8 @@ func (rd *Reader) describeSubscription(v *state.State, k model.SubscriptionKey) 
 
 // findEnd returns a subscription's newest orphan, if that was dismissed or retired.
 func (rd *Reader) findEnd(v *state.State, k model.SubscriptionKey) *Orphan {
-	for _, o := range v.OrphansOfSubscription(k.Group, k.Subscription, func(state.OrphanRef) bool { return true }).First(1) {
+	inAnyState := func(state.OrphanRef) bool { return true }
+	for _, o := range v.OrphansOfSubscription(k.Group, k.Subscription, inAnyState).First(1) {
 		if o.Resolution == model.ResolvedDismissed || o.Resolution == model.ResolvedRetired {
 			return new(rd.DescribeOrphan(v, o))
 		}

@@ -2,6 +2,7 @@ package state
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
@@ -23,7 +24,7 @@ type Election struct {
 	// Restarted is true once the leader has sent an acquire with starting=true, a third of the TTL or more after it
 	// won. The rules accept only one such request in a term: see elections.MayStart.
 	Restarted bool `json:"restarted,omitempty"`
-	// Candidates has the last identities that have stood for the first time, in any term.
+	// Candidates has the ids of the first workers that have stood in this term, and the peers that had stood before.
 	Candidates []string `json:"candidates,omitempty"`
 }
 
@@ -50,26 +51,31 @@ func newElections() Elections {
 		keys.Add(e.Group, string(e.State))
 	})
 	t.byCandidate = addIndex(&t.Table, func(e *Election, keys *table.Keys) {
-		for _, identity := range e.Candidates {
-			keys.Add(e.Group, identity)
+		for _, id := range e.Candidates {
+			keys.Add(e.Group, id)
 		}
 	})
 	return t
 }
 
-// HasCandidate reports whether an identity has stood in one of a group's elections.
-func (t *Elections) HasCandidate(group, identity string) bool {
-	_, found := t.Span(t.byCandidate, group, identity).First("")
+// HasCandidate reports whether a worker has stood in one of a group's elections.
+func (t *Elections) HasCandidate(group, id string) bool {
+	_, found := t.Span(t.byCandidate, group, id).First("")
 	return found
 }
 
-// NoteCandidate adds an identity to the candidates of an election, if that exists.
+// NoteCandidate adds a worker to the candidates of an election, if that exists. The agent and the packages stand under
+// their instance id, a slash and a random part.
 func (d *Draft) NoteCandidate(name, identity string) {
-	const kept = 32
-	if old := d.Elections.Get(name); old != nil && !slices.Contains(old.Candidates, identity) {
+	const kept = 100
+	id := identity
+	if end := strings.LastIndex(identity, "/"); end > 0 {
+		id = identity[:end]
+	}
+	if old := d.Elections.Get(name); old != nil && len(old.Candidates) < kept && !slices.Contains(old.Candidates, id) {
 		e := *old
-		e.Candidates = slices.Concat(old.Candidates[max(len(old.Candidates)+1-kept, 0):], []string{identity})
-		d.PutElection(&e)
+		e.Candidates = append(slices.Clip(old.Candidates), id)
+		put(d, &d.Elections.Table, name, &e) // PutElection would renew the leader's lease
 	}
 }
 

@@ -246,8 +246,8 @@ type Delivery struct {
 	ToldDown bool `json:"told_down,omitempty"`
 	// ToldThrough is the number of the newest ledger entry when the message was composed, or 0 if that is unknown.
 	ToldThrough uint64 `json:"told_through,omitempty"`
-	// Sent is the beginning of what the last attempt has sent to a chat or a pager, without the routing key. It can name
-	// any group of the webhook, and can have a template's secrets, so it is only for those who may edit the webhook.
+	// Sent is the beginning of what the last attempt has sent to a chat or a pager, without the routing key. It may
+	// have a template's secrets, so it is only for those who may edit the webhook.
 	Sent string `json:"sent,omitempty"`
 	// Event is the request body. It is compact JSON, so storing it again does not change the bytes that are signed.
 	Event json.RawMessage `json:"event"`

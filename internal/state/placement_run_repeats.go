@@ -31,7 +31,7 @@ func (r *Run) place() uint64 {
 }
 
 // varyingParts matches the numbers and ids in an error.
-var varyingParts = regexp.MustCompile(`[-0-9a-f]*[0-9][-0-9a-f]*`)
+var varyingParts = regexp.MustCompile(`[-0-9a-f]*\d[-0-9a-f]*`)
 
 // FailsLike reports whether two runs have ended badly in the same way.
 func (r *Run) FailsLike(other *Run) bool {

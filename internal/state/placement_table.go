@@ -90,13 +90,14 @@ func newPlacements() Placements {
 		if x.Owned() && (x.Phase != model.PhaseServing || x.Preparation != nil) {
 			keys.Count(1, x.Group, inTransition)
 		}
-		if x.Owned() && x.Condition() == Served {
+		switch {
+		case x.Owned() && x.Condition() == Served:
 			keys.Count(1, x.Group, openRuns)
 			keys.Count(1, x.Group, openRuns, x.Run.Version)
-		} else if x.changesOwner() {
+		case x.changesOwner():
 			keys.Count(1, x.Group, changingOwner)
 			keys.Count(1, "", changingOwner)
-		} else if x.isDownFromFailures() {
+		case x.isDownFromFailures():
 			keys.Count(1, x.Group, keepsFailing)
 			keys.Count(1, "", keepsFailing)
 		}

@@ -57,8 +57,9 @@ func (s *State) Segments(group string, r *Rollout) Segments {
 	}
 	return Segments{
 		New: count32(onNew), Old: count32(running - onNew), HandingOver: count32(t[RowHandingOver] + moving),
-		WithoutWorker: count32(t.Missing() - moving - failing), Faulty: count32(t[RowStalled] + t[RowCrashLoop] + failing),
-		RoundedOff: int32(roundedOff),
+		WithoutWorker: count32(t.Missing() - moving - failing),
+		Faulty:        count32(t[RowStalled] + t[RowCrashLoop] + failing),
+		RoundedOff:    int32(roundedOff),
 	}
 }
 

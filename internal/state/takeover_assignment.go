@@ -1,6 +1,7 @@
 package state
 
 import (
+	"cmp"
 	"iter"
 	"time"
 
@@ -35,6 +36,9 @@ const (
 	// AssignmentAbandoned means that a plan made it, and its target has left.
 	AssignmentAbandoned EarlyEnd = "abandoned"
 )
+
+// Word returns the assignment's state, or why it has ended early.
+func (a *Assignment) Word() string { return cmp.Or(string(a.EarlyEnd), string(a.State)) }
 
 // Open reports whether the target peer may still accept the assignment.
 func (a *Assignment) Open() bool {

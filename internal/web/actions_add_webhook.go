@@ -67,7 +67,7 @@ func (f *form) registration() webhook.Registration {
 	}
 	switch state.Format(r.Format) { //nolint:exhaustive // the others have no field of their own
 	case state.FormatPagerDuty:
-		r.RoutingKey = f.values.Get(paramRoutingKey)
+		r.RoutingKey, r.EventTypes = f.values.Get(paramRoutingKey), nil
 	case state.FormatTemplate:
 		r.Template = f.values.Get(paramTemplate)
 	case state.FormatPing:

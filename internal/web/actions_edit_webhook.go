@@ -62,8 +62,9 @@ func (f *form) webhookFields(w *webhook.Webhook) []views.Field {
 	}
 	if state.Format(w.Format) != state.FormatPing {
 		fields = append(fields, views.Field{
-			Name: paramTypes, Key: "event_types", Label: "Event types", Value: strings.Join(w.EventTypes, listSeparator),
-			Hint: "Types or families with commas between them, such as subscription.*", Required: true, Max: "8192",
+			Name: paramTypes, Key: "event_types", Label: "Event types",
+			Value: strings.Join(w.EventTypes, listSeparator),
+			Hint:  "Types or families with commas between them, such as subscription.*", Required: true, Max: "8192",
 		}, views.Field{
 			Name: paramGroups, Label: "Groups", Value: strings.Join(w.Groups, listSeparator),
 			Hint: f.groupsHint(w), Max: "65536",
@@ -80,7 +81,7 @@ func (f *form) webhookFields(w *webhook.Webhook) []views.Field {
 		views.Field{Name: paramHeaderValue, Label: "Its value", Max: "8192"})
 	if !w.IsManaged() { // the next apply would add a second webhook under the old name
 		fields = append(fields,
-			views.Field{Name: paramName, Label: "Name", Value: w.Name, Hint: "For pages, commands and files", Max: "63"})
+			views.Field{Name: paramName, Label: "Name", Value: w.Name, Hint: "For commands and files", Max: "63"})
 	}
 	return append(fields, views.Field{Name: paramDescription, Label: "Description", Value: w.Description, Max: "1024"})
 }

@@ -70,12 +70,13 @@ func openAssignments() []model.AssignmentState {
 }
 
 func (p *screen) assignmentRow(a *state.Assignment) views.Row {
+	tone := map[model.AssignmentState]string{
+		model.AssignmentPending: toneAttention, model.AssignmentDelivered: toneChanging,
+		model.AssignmentCovered: toneGood, model.AssignmentAcknowledged: toneGood, model.AssignmentExpired: toneNeutral,
+	}[a.State]
 	return row(elementID("a", a.ID), all(p.subscriptionLinks(a.Group, a.Subscriptions, namesShown), p.inGroup(a.Group)),
-		all(cmp.Or(when(a.EarlyEnd != "", views.Badge(status(toneNeutral, capitalise(string(a.EarlyEnd))))), badge(a.State, map[model.AssignmentState]string{
-			model.AssignmentPending: toneAttention, model.AssignmentDelivered: toneChanging,
-			model.AssignmentCovered:      toneGood,
-			model.AssignmentAcknowledged: toneGood, model.AssignmentExpired: toneNeutral,
-		})), when(a.Priority != 0, subline(textf("priority {}", a.Priority)))),
+		all(views.Badge(status(tone, capitalise(a.Word()))),
+			when(a.Priority != 0, subline(textf("priority {}", a.Priority)))),
 		all(
 			p.peerLink(a.Group, a.Target),
 			subline(

@@ -29,9 +29,9 @@ func (p *screen) wordingOf(e *model.Event) wording {
 	case e.Type == model.EventPeerTerminated && e.Data.Intent == model.IntentHealthFailure:
 		return wording{toneAttention, "{worker} crashed."}
 	case e.Data.HandsBack && e.Type == model.EventPeerDraining:
-		return wording{toneChanging, "{worker} began to hand {work} back."}
+		return wording{toneChanging, "{worker} began a hand-back."}
 	case e.Data.HandsBack:
-		return wording{toneGood, "{worker} handed {work} back."}
+		return wording{toneGood, "{worker} finished its hand-back."}
 	case e.Data.End == model.RunCrashed:
 		return wording{toneAttention, "{worker} {ending} while it ran {work}."}
 	case e.Data.CrashLoop:
@@ -97,10 +97,13 @@ func (p *screen) eventDetails(e *model.Event) node {
 	d := &e.Data
 	resolutionSaid := d.Resolution == model.ResolvedTakenOver || d.Resolution == model.ResolvedRecovered
 	shortLink := func(id string) node { return p.shortPeerLink(d.Group, id) }
+	// The sentence names a hand-back, and the end of an orphan doesn't depend on why its worker has left.
+	intent := when(!d.HandsBack && e.Type != model.EventOrphanResolved,
+		intentNote(d.Intent, false, e.Type == model.EventPeerTerminated))
 	busy := e.Type != model.EventPeerTerminated && d.InFlightCount != nil && *d.InFlightCount > 0
 	return join(" · ", nodes(
 		p.inGroup(d.Group), when(!resolutionSaid, enumWords(d.Resolution)),
-		when(!d.HandsBack && e.Type != model.EventOrphanResolved, intentNote(d.Intent, false, e.Type == model.EventPeerTerminated)),
+		intent,
 		sentence(d.Reason),
 		textf("version {}", shortVersion(d.Version)), sentence(d.Detail),
 		textf("on {}", firstFew(d.Peers, len(d.Peers), namesShown, shortLink)),

@@ -45,11 +45,12 @@ func (p *screen) groupRow(g *query.GroupSummary) views.Row {
 	} else if progress.Current() == nil && h.Level == health.Fine && h.Running() < h.Total {
 		reason = views.Clipped(capitalise(h.Reason)) // the badge does not explain the count
 	}
+	subscriptions := p.at("/subscriptions", paramGroup, g.Group)
 	r := row(elementID("g", g.Group),
 		all(p.groupLink(g.Group), subline(join(" · ", nodes(reason, behind)))),
 		all(views.Badge(groupStatus(h, &progress)), subline(textf("for {}", p.age(h.Since)))),
 		views.DrawTrack(p.healthStrip(p.Reader.LastHour(g.Group), h.Level)),
-		when(h.Total > 0, p.linkTo(p.at("/subscriptions", paramGroup, g.Group), textf("{} of {}", h.Running(), h.Total))),
+		when(h.Total > 0, p.linkTo(subscriptions, textf("{} of {}", h.Running(), h.Total))),
 		p.groupWorkers(g),
 		p.versionCell(&progress))
 	r.Key = levelStatus(h.Level).Key

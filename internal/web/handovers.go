@@ -72,7 +72,6 @@ func (p *screen) handover(events eventGroup, brief bool) (wording, model.Event) 
 	sum.Data.By = events[0].Data.By
 	w := p.wordingOf(last)
 	if last.Data.HandsBack {
-		sum.Data.Subscriptions = last.Data.Subscriptions
 		return w, sum
 	}
 	if len(handed) > 0 && brief {

@@ -36,7 +36,8 @@ func (p *screen) headline() node {
 		(groups[1].Health.Level == health.Changing || len(groups) < p.sum.TotalGroups):
 		key = "moving"
 		work := p.Reader.Progress("").Segments
-		line = all(coloured(key, "No group needs attention."), when(work.Down() > 0, p.linkTo(p.at("/subscriptions"), worstSegment(work))))
+		line = all(coloured(key, "No group needs attention."),
+			when(work.Down() > 0, p.linkTo(p.at("/subscriptions"), worstSegment(work))))
 	default:
 		shown = groups[0].Group
 		h := &groups[0].Health

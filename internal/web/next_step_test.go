@@ -84,7 +84,8 @@ func TestAskAssign_OffersOnlyWorkersThatCanTakeTheWork(t *testing.T) {
 	withFleet(t, func(t *testing.T, f *fleet) {
 		orphan := f.crash("z")
 		for _, id := range []string{"elected", "standby"} {
-			_, _, err := f.AcquireElection(t.Context(), coordinator.Lease{Name: "e", Identity: id, TTL: time.Minute})
+			lease := coordinator.Lease{Name: "e", Identity: id + "/4f2a", TTL: time.Minute}
+			_, _, err := f.AcquireElection(t.Context(), lease)
 			require.NoError(t, err)
 			f.beat(id)
 		}

@@ -100,6 +100,9 @@ func (p *screen) dismissedNote(instance string) node {
 }
 
 func causeOf(o *query.Orphan) views.Status {
+	if o.HandsBack {
+		return status(toneNeutral, "Hand-back")
+	}
 	return leavingStatus(o.Cause, o.Intent, o.EndUncertain, o.Overdue)
 }
 
@@ -127,12 +130,13 @@ func (m renderTime) orphanDeadline(o *query.Orphan) node {
 }
 
 func (p *screen) orphanRow(o *query.Orphan) views.Row {
+	intent := when(!o.HandsBack, intentNote(o.Intent, false, o.Cause != model.StatusDraining))
 	return styleOrphanRow(
 		o,
 		row(elementID("o", o.ID), all(p.subscriptionLink(o.Group, o.Subscription), p.inGroup(o.Group)),
 			views.Badge(orphanStatus(o)), p.orphanAge(o),
 			all(p.peerLink(o.Group, o.InstanceID),
-				subline(causeOf(o).Label, intentNote(o.Intent, o.HandsBack, o.Cause != model.StatusDraining), p.orphanDeadline(o))),
+				subline(causeOf(o).Label, intent, p.orphanDeadline(o))),
 			all(p.orphanOutcome(o), p.orphanActions(o))),
 	)
 }
@@ -159,9 +163,10 @@ func (p *screen) orphanOutcome(o *query.Orphan) node {
 		fate = all(coloured(toneGood, enumWords(o.Resolution)), textf("by {}", o.DismissedBy), p.ago(o.ResolvedAt),
 			subline(name(o.DismissReason)))
 	case o.Resolution == model.ResolvedTakenOver:
-		successor := textf(pick(o.HandsBack, "to {}", "by {}"), p.peerLink(o.Group, p.successorOf(o)))
-		fate = all(coloured(toneGood, pick(o.HandsBack, "handed back", "taken over")), successor, p.ago(o.ResolvedAt),
-			when(successor == nil, textf("now runs on {}", covered)))
+		next := p.takeoverOf(o)
+		fate = all(coloured(toneGood, pick(o.HandsBack, "handed back", "taken over")), cmp.Or(
+			textf(pick(o.HandsBack, "to {} {}", "by {} {}"), p.peerLink(o.Group, next.ID), p.ago(next.GrantedAt)),
+			when(!o.HandsBack, p.ago(o.ResolvedAt), textf("now runs on {}", covered))))
 	case o.State == model.OrphanResolved:
 		fate = all(coloured(toneGood, enumWords(o.Resolution)), p.ago(o.ResolvedAt))
 	case o.State == model.OrphanDelayed && p.hadClaims(o.Group):

@@ -256,7 +256,6 @@ func TestDrain_ADrainReadsAsWhatItIs(t *testing.T) {
 	}
 }
 
-
 func TestFailWith_AStoreThatIsAwayIsToldAsThat(t *testing.T) {
 	s := rollout()
 	s.hooks.away = true

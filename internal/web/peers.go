@@ -226,7 +226,7 @@ func (p *screen) labelTable() node {
 			value := pick(c.Without, dim(textf("without {}", by)),
 				p.linkTo(p.with(paramLabel, by+"="+c.Value), name(cmp.Or(c.Value, `""`))))
 			only := func(count node, filter ...string) node {
-				return pick(c.Without || count == nil, count, p.linkTo(p.with(paramLabel, by+"="+c.Value).set(filter...), count))
+				return pick(c.Without, count, p.linkTo(p.with(paramLabel, by+"="+c.Value).set(filter...), count))
 			}
 			cells := []any{value, all(c.Total, bar(c.Total, total, false))}
 			for _, st := range statuses() {

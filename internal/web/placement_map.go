@@ -57,7 +57,7 @@ func (p *screen) placementMap(b *query.Board) node {
 	}
 	if len(b.Unowned) > 0 {
 		m.Sections = append(m.Sections, views.MapSection{Rows: []views.MapRow{{
-			ID: "unowned", Who: textf(capitalise(model.WordWithoutWorker)), Squares: sc.squares(b.Unowned, 0),
+			ID: "unowned", Who: textf("Not running"), Squares: sc.squares(b.Unowned, 0),
 			Note: stateCounts(b.Unowned),
 		}}})
 	}

@@ -93,7 +93,8 @@ func (p *screen) rolloutSentence(r *query.RolloutRecord, now *query.Progress) no
 	}
 	verdict := coloured(rolloutBadge(r).Key, sentence(r.Phrase))
 	return all(span("big", rolloutName(r), verdict), span("sub", join(" · ", nodes(
-		p.withWorkerLinks(r.Group, r.Detail), times, when(!strings.Contains(r.Detail, "waiting for"), remainingTime(now.Remaining)),
+		p.withWorkerLinks(r.Group, r.Detail), times,
+		when(!strings.Contains(r.Detail, "waiting for"), remainingTime(now.Remaining)),
 		failedShares(r),
 		when(r.Outlook == model.OutlookOnHold, textf("last change {}", p.ago(now.MovedAt))),
 		pick(r.LongestGap > 0, textf("longest gap {}", rolloutDuration(r, r.LongestGap)), when(!r.Uncertain, "no gap")),
@@ -157,7 +158,8 @@ func (p *screen) rolloutList() []node {
 				all(p.linkTo(p.rolloutView(r), rolloutName(r)), subline(sentence(r.Detail))),
 				views.Badge(rolloutBadge(r)), p.clock(r.Start()),
 				when(r.End != "", rolloutDuration(r, r.EndedAt.Sub(r.Start()))),
-				r.Moves, rolloutDuration(r, r.LongestGap), pick(r.Log.CrashCount > 0, p.linkTo(p.rolloutView(r), crashesOf(r, "")), crashesOf(r, "none")),
+				r.Moves, rolloutDuration(r, r.LongestGap),
+				pick(r.Log.CrashCount > 0, p.linkTo(p.rolloutView(r), crashesOf(r, "")), crashesOf(r, "none")),
 				p.countRolloutIncidents(r))
 		}).ifEmpty(textf("No rollout is on record. coordsvc records one when workers with a new label {} join.",
 		model.VersionLabel))}

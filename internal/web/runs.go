@@ -27,7 +27,8 @@ func (p *screen) runTable(runs []query.Run) node {
 			}
 			return row(elementID("run", decimal(first.Token), first.GrantedAt.String(), pick(run.Token > 0, "", run.ID)),
 				all(p.peerLink(run.Group, run.ID), subline(name(run.Version))),
-				all(p.clock(first.GrantedAt), gap), p.clock(run.EndedAt), cmp.Or(endOfRun(run), dim("open")), logsLink(run))
+				all(p.clock(first.GrantedAt), gap), p.clock(run.EndedAt),
+				cmp.Or(endOfRun(run), dim("open")), logsLink(run))
 		}))
 }
 
@@ -40,18 +41,19 @@ func endOfRun(run *query.Run) node {
 		subline(name(run.Detail)), when(first.Detail != run.Detail, subline(textf("at first: {}", first.Detail))))
 }
 
-// successorOf returns the worker whose run has resolved an orphan, or "" if the history does not have it.
-func (p *screen) successorOf(o *query.Orphan) string {
+// takeoverOf returns the run that has resolved an orphan. It is zero if that has not begun, or the history lacks it.
+func (p *screen) takeoverOf(o *query.Orphan) query.Run {
+	runs := p.Reader.Runs(model.SubscriptionKey{Group: o.Group, Subscription: o.Subscription})
 	hasOwnRun := false
-	for _, run := range slices.Backward(p.Reader.Runs(model.SubscriptionKey{Group: o.Group, Subscription: o.Subscription})) {
+	for _, run := range slices.Backward(runs) {
 		switch {
 		case run.ID == o.InstanceID && !run.Series().GrantedAt.After(o.OpenedAt):
 			hasOwnRun = true
 		case hasOwnRun && (run.End == "" || !run.EndedAt.Before(o.ResolvedAt)):
-			return run.ID
+			return run
 		}
 	}
-	return ""
+	return query.Run{}
 }
 
 // incidentsOf lists the newest incidents of a subscription, or returns nil.

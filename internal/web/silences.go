@@ -72,7 +72,10 @@ func (f *form) askSilence() (*confirmation, error) {
 	}
 	q.Fields = []views.Field{
 		group,
-		{Name: paramPeers, Key: "instance_id", Label: "Workers", Hint: "A pattern of instance ids with * and ?; empty for any", Max: "255"},
+		{
+			Name: paramPeers, Key: "instance_id", Label: "Workers", Max: "255",
+			Hint: "A pattern of instance ids with * and ?; empty for any",
+		},
 		{Name: paramSubs, Key: "subscription", Label: "Subscriptions", Hint: "A pattern; empty for any", Max: "512"},
 		selectField(
 			paramFor,

@@ -214,7 +214,7 @@ var stories = []story{
 	{"delivery-dead", "/webhooks/deliveries/msg_4", hooked, "attempts exhausted"},
 	{"delivery-held", "/webhooks/deliveries/msg_6", hooked, "held: the webhook is disabled"},
 	{"delivery-missing", "/webhooks/deliveries/msg_0", hooked, "No such delivery"},
-	{"delivery-hostile", "/webhooks/deliveries/%22%3E%3Ci%3E", hostileHooks, `to "><script>`},
+	{"delivery-hostile", "/webhooks/deliveries/%22%3E%3Ci%3E", hostileHooks, `· A program, with signed JSON`},
 	{"system", "/system", replicated, ""},
 	{"system-alone", "/system", newStage, "No events in the journal."},
 	{"system-troubled", "/system", troubled, "Unavailable"},

@@ -24,7 +24,8 @@ func (p *screen) subscriptions() []node {
 	t := table(p, "subscriptions", "Subscriptions", subscriptionColumns(), list,
 		func(s *query.Subscription) views.Row {
 			r := row(elementID("s", s.Group, s.Name), all(p.subscriptionLink(s.Group, s.Name), p.inGroup(s.Group)),
-				pick(s.Ended == nil, p.state(&s.Status), views.Badge(subscriptionStatus(s))), p.servedBy(s), p.whyNotServed(s))
+				pick(s.Ended == nil, p.state(&s.Status), views.Badge(subscriptionStatus(s))),
+				p.servedBy(s), p.whyNotServed(s))
 			r.Key = subscriptionStatus(s).Key
 			r.Urgent = r.Key != toneGood && r.Key != toneNeutral
 			return r

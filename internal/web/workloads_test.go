@@ -134,7 +134,8 @@ func TestWorkloads_PagesShowWhatIsDeclaredMissingAndBehind(t *testing.T) {
 		}
 		f.shows("/", "default is degraded. 1 subscription is without a worker", "1 min 30 s behind Degraded", "2 of 3")
 		f.shows("/subscriptions#verdict", "p2 Without a worker for under a minute no healthy worker offers this work")
-		f.shows("/subscriptions#subscriptions", "Subscriptions 3", "p1 Running a p2 Without a worker")
+		f.shows("/subscriptions#subscriptions", "Subscriptions 3",
+			"Cause p2 Without a worker", "p0 Running a p1 Running a")
 		f.shows("/groups/default#behind", "at most 1 min 30 s behind", "p1 1 min 30 s a p0 3")
 		f.shows("/groups/default", "Settings subscriptions p{0..2} alert_after 30 s dismiss_after off max_behind off stable_for 1 min heartbeat_timeout")
 		assert.Regexp(t, "Furthest behind .* p1 1 min 30 s a p0 3", f.reads("/subscriptions"))

@@ -201,7 +201,7 @@ func (e *Webhooks) patchNames(s *state.State, w *state.Webhook, req *Patch, f *f
 	}
 	checkName(w.Name, f)
 	if other := e.namesake(s, w); req.Name != nil && other != nil {
-		f.add("/name", "is already the name of %s", other.ID)
+		f.add("/name", "is taken by the webhook %s", other.ID)
 	}
 }
 

@@ -47,7 +47,9 @@ func (e *Webhooks) ping(ctx context.Context, id string) attemptResult {
 		}
 	}
 	// If this is not stored, the next ping tries again.
-	_ = e.changeAsService(ctx, id, func(w *state.Webhook, _ time.Time) { w.FailingSince, w.FailedPing = failingSince, failed })
+	_ = e.changeAsService(ctx, id, func(w *state.Webhook, _ time.Time) {
+		w.FailingSince, w.FailedPing = failingSince, failed
+	})
 	return end
 }
 

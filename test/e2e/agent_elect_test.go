@@ -3,6 +3,7 @@
 package e2e
 
 import (
+	"fmt"
 	"net/http"
 	"strings"
 	"syscall"
@@ -10,6 +11,7 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/test/loopback"
 	"github.com/coordsvc/coordsvc/test/program"
@@ -59,4 +61,16 @@ func TestAnElectedProgramGetsItsDrainTimeoutAfterARequestToDrain(t *testing.T) {
 	s.post(http.StatusCreated, "/v1/peers/a/directives", object{"type": "drain"})
 	first.awaitLine("finished")
 	second.awaitLine("runs alone")
+}
+
+func TestAPlanGivesNothingToAnAgentThatOnlyStandsInAnElection(t *testing.T) {
+	t.Parallel()
+	s := serve(t, t.TempDir(), "--heartbeat-timeout", "10m")
+	wrap(t, s.url, "candidate", patient, "--elect", "chief").awaitLine("up")
+	eventually(t, "it is a worker", func() bool { return s.status("candidate") == "healthy" })
+	s.beat("spare", object{"subscriptions": []string{"other"}})
+	s.leaveOrphans("default", "a")
+	_, plan, err := s.try(http.MethodPost, "/v1/plans", object{"strategy": "least_loaded"})
+	require.NoError(t, err)
+	assert.Contains(t, fmt.Sprint(plan), "target_instance_id:spare")
 }

@@ -78,7 +78,7 @@ func allFields(record any) (objectKey, fields) {
 			fields{"id": r.ID, "holder": r.Holder, "state": r.State, "fencing_token": r.Token}
 	case *state.Assignment:
 		return objectKey{"assignment", r.Group, r.ID},
-			fields{"target_instance_id": r.Target, "subscriptions": r.Subscriptions, "state": r.State}
+			fields{"target_instance_id": r.Target, "subscriptions": r.Subscriptions, "state": r.Word()}
 	case *state.Plan:
 		return objectKey{"plan", r.Group, r.ID}, fields{"strategy": r.Strategy, "applied_at": r.AppliedAt}
 	case *state.Election:

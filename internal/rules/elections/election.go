@@ -2,6 +2,7 @@ package elections
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
@@ -35,7 +36,8 @@ func (r Rules) Acquire(
 	}
 	if old != nil {
 		e.Epoch = max(e.Epoch, old.Epoch+1)
-		e.Candidates = old.Candidates
+		e.Candidates = slices.DeleteFunc(slices.Clone(old.Candidates),
+			func(id string) bool { return d.Peers.LookUp(k.Group, id) == nil })
 	}
 	if old.Active() { // the leader only changes the length of its lease
 		e.Epoch = old.Epoch

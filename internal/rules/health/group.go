@@ -69,6 +69,11 @@ func OfGroup(s *state.State, now time.Time, group string) Group {
 	g.Total = g.Tally.Total()
 	if p := s.Peers.AnyReplacement(group); p != nil {
 		g.StandIn = shortName(p.ID) + " stands in for " + shortName(cmp.Or(p.Replacement.For, "a lost worker"))
+		if others := p.Replacement.AlsoFor; len(others) == 1 {
+			g.StandIn += " and " + shortName(others[0])
+		} else if len(others) > 1 {
+			g.StandIn += ", " + shortName(others[0]) + " and others"
+		}
 	}
 	if len(g.Problems) > 0 {
 		g.applyProblems(s.Outages.Of(group, state.AnyWork).Raised() ||

@@ -24,7 +24,8 @@ func OfIncident(s *state.State, now time.Time, kinds []*notify.Alarm, key state.
 			all = append(all, describeOutagesOf(s, now, ofOutages, key))
 		case n < a.Open(s, key.Group):
 			t := OfAlarm(s, now, a, key.Group)
-			t.Count, t.What = n, spelling.CountIs(n, a.Noun)+strings.TrimPrefix(t.What, spelling.CountIs(t.Count, a.Noun))
+			t.What = spelling.CountIs(n, a.Noun) + strings.TrimPrefix(t.What, spelling.CountIs(t.Count, a.Noun))
+			t.Count = n
 			all = append(all, t)
 		default:
 			all = append(all, OfAlarm(s, now, a, key.Group))

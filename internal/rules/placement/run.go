@@ -52,7 +52,8 @@ func (o *placementUpdate) recordRun(endedAt time.Time) state.Run {
 // failure of a streak keeps its own, if that run had worked.
 func (o *placementUpdate) store(run state.Run) {
 	for previous := range o.d.Runs.Newest(o.Group, o.Subscription) {
-		isRetry := o.Streak > 2 || !run.Worked() && !previous.Worked() && (o.Streak == 2 || run.Preparation)
+		// The streak does not include this run yet.
+		isRetry := o.Streak > 1 || !run.Worked() && !previous.Worked() && (o.Streak == 1 || run.Preparation)
 		if run.End == model.RunFailed && isRetry && run.FailsLike(&previous) {
 			run.Absorb(&previous)
 		}
