@@ -55,11 +55,13 @@ func TestAcquireElection_LeaseExpiresExactlyAfterItsTTL(t *testing.T) {
 	})
 }
 
-func TestElection_RenewalAndFailedAcquireWriteNothing(t *testing.T) {
+func TestElection_RenewalAndRepeatedAcquireWriteNothing(t *testing.T) {
 	t.Parallel()
 	c := leads(t)
 	ask := Lease{Name: "e", Identity: "a", TTL: time.Hour}
 	e, _, err := c.AcquireElection(t.Context(), ask)
+	require.NoError(t, err)
+	_, _, err = c.AcquireElection(t.Context(), Lease{Name: "e", Identity: "b", TTL: time.Hour})
 	require.NoError(t, err)
 	stored := c.View().Number
 	_, err = c.RenewElection(t.Context(), Lease{Name: "e", Identity: "a", Epoch: e.Epoch})

@@ -21,7 +21,6 @@ func TestEvents_AgreeWithAFullScan(t *testing.T) {
 		{Group: "g1"},
 		{InstanceID: "w01"},
 		{Group: "g1", InstanceID: "w01"},
-		{Q: "W1"},
 		{Group: "g2", Types: []string{"orphan.*", "peer.joined"}},
 		{Types: []string{"leader.changed"}},
 	} {

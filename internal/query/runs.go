@@ -37,12 +37,18 @@ func (rd *Reader) Runs(k model.SubscriptionKey) []Run {
 	runs := rd.allWithLogs(v, foldCrashes(placedAndWatchedRuns(v, k)))
 	var stopped time.Time
 	for i := range slices.Backward(runs) {
-		if run := &runs[i]; !run.ReadyAt.IsZero() && run.Repeats == nil {
-			if !stopped.IsZero() {
-				run.Gap = new(max(run.ReadyAt.Sub(stopped), 0))
-			}
-			stopped = model.Later(stopped, cmp.Or(run.EndedAt, rd.now()))
+		run := &runs[i]
+		if run.ReadyAt.IsZero() {
+			continue
 		}
+		began := run.ReadyAt
+		if run.Repeats != nil {
+			began = run.Repeats.GrantedAt
+		}
+		if !stopped.IsZero() {
+			run.Gap = new(max(began.Sub(stopped), 0))
+		}
+		stopped = model.Later(stopped, cmp.Or(run.EndedAt, rd.now()))
 	}
 	return runs
 }

@@ -77,7 +77,7 @@ func (rd *Reader) describeSubscription(v *state.State, k model.SubscriptionKey) 
 			sub.Waiting = append(sub.Waiting, id)
 		}
 	}
-	if sub.Placement == nil && sub.Serving == 0 {
+	if sub.Placement == nil && sub.Job == nil && sub.Serving == 0 {
 		sub.Ended = rd.findEnd(v, k)
 	}
 	if p := cmp.Or(v.Peers.LastToLeave(k.Group, k.Subscription, model.StatusTerminated),

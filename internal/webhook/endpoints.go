@@ -75,8 +75,9 @@ func (e *Webhooks) Create(ctx context.Context, req Registration) (Webhook, error
 	}
 	err = e.ledger.Change(ctx, func(d *state.Draft) error {
 		var f fieldErrors
-		if e.patchNames(&d.State, w, &Patch{Name: &req.Name}, &f); f.err() != nil {
-			return f.err()
+		e.patchNames(&d.State, w, &Patch{Name: &req.Name}, &f)
+		if err := f.err(); err != nil {
+			return err
 		}
 		return e.put(d, w)
 	})
