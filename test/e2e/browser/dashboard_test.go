@@ -99,10 +99,10 @@ func TestACountdownTicksToZeroAndThenCountsWhatItIsOver(t *testing.T) {
 		look();
 		return true;
 	})()`)
-	b.until(`window.shown.some(t => /^\+[2-9] s$/.test(t))`)
+	b.until(`window.shown.some(t => /^[2-9] s over$/.test(t))`)
 	last, over := 1<<30, -1
 	for _, text := range eval[[]string](b, `window.shown`) {
-		if n, found := strings.CutPrefix(text, "+"); found {
+		if n, found := strings.CutSuffix(text, " over"); found {
 			seconds, err := strconv.Atoi(strings.TrimSuffix(n, " s"))
 			require.NoError(t, err, text)
 			assert.GreaterOrEqual(t, seconds, over, "it runs back")

@@ -68,7 +68,7 @@ func TestAnOverdueTimeAndALongNameFitTheirCells(t *testing.T) {
 		b.do(chromedp.Click(chromedp.CSS(`#toggle-refresh`)))
 		b.until(`(t => {
 			t.dateTime = new Date(Date.now() - 739e3).toISOString();
-			return t.textContent === "+12 min" &&
+			return t.textContent === "12 min over" &&
 				t.getBoundingClientRect().right <= t.closest("td").getBoundingClientRect().right;
 		})(document.querySelector("td [data-overdue]"))`)
 		b.until(`(a => a.scrollHeight <= a.clientHeight)(document.querySelector("#part-peers .who a, #part-drains .who a"))`)

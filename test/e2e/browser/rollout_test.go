@@ -145,6 +145,7 @@ func TestAnAdminAddsAndTestsAWebhook(t *testing.T) {
 		defer receiver.Close()
 		b.open(s.url("/webhooks"))
 		b.click(`a[href*="/actions/add-webhook"]`)
+		b.says("#h-confirm", "Add a webhook")
 		b.do(chromedp.SetValue(chromedp.CSS("#f-url"), receiver.URL+" "))
 		b.confirm("Add a webhook")
 		b.says("#secret", "whsec_")
