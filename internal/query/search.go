@@ -6,7 +6,6 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-	"sync"
 
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/state"
@@ -61,16 +60,8 @@ func sentenceOf(e *state.Event) string {
 	case e.Type == model.EventPeerTerminated && bytes.Contains(e.JSON, []byte(model.IntentHealthFailure)):
 		return "crashed\n"
 	}
-	return sentences()[e.Type]
+	return placeholder.ReplaceAllString(e.Type.Spec().Sentence, "") + "\n"
 }
-
-var sentences = sync.OnceValue(func() map[model.EventType]string {
-	byType := map[model.EventType]string{}
-	for _, t := range model.EventTypes() {
-		byType[t] = placeholder.ReplaceAllString(t.Spec().Sentence, "") + "\n"
-	}
-	return byType
-})
 
 // isOpaque reports whether a value is a time or a generated id, whose digits a short word would match by chance.
 func isOpaque(at jsontext.Pointer) bool {

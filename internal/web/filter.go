@@ -111,7 +111,8 @@ func (p *screen) filter(placeholder string, controls ...string) node {
 	}
 	f.Keep = keep.hidden()
 	f.Clear = pick(p.filtered(), p.url(p.unfiltered()), "")
-	for _, chip := range [][2]string{{paramSubscription, "Subscription"}, {paramInstance, "Worker"}, {paramLabel, "Label"}} {
+	chips := [][2]string{{paramSubscription, "Subscription"}, {paramInstance, "Worker"}, {paramLabel, "Label"}}
+	for _, chip := range chips {
 		if param, label := chip[0], chip[1]; p.has(param) {
 			f.Chip, f.Without = all(label, name(p.get(param))), p.url(p.with(param, ""))
 		}

@@ -72,7 +72,8 @@ func TestJournal_SearchesAsTheAuditDoes(t *testing.T) {
 	withFleet(t, func(t *testing.T, f *fleet) {
 		f.beat("w", "Invoices-&-more")
 		f.beat("other", "mail")
-		for search, finds := range map[string]int{"invoices-&": 1, "JOINED voice": 1, "peer.joined": 2, "instance_id": 0} {
+		hits := map[string]int{"invoices-&": 1, "JOINED voice": 1, "peer.joined": 2, "instance_id": 0}
+		for search, finds := range hits {
 			list, err := f.Reader().Events(query.EventQuery{Q: search})
 			require.NoError(t, err)
 			assert.Len(t, list.Items, finds, search)

@@ -59,7 +59,8 @@ func (p *screen) takeoverOf(o *query.Orphan) query.Run {
 // incidentsOf lists the newest incidents of a subscription, or returns nil.
 func (p *screen) incidentsOf(k model.SubscriptionKey) node {
 	const shown = 10
-	list, err := p.Reader.Incidents(query.IncidentQuery{Page: p.page(shown), Group: k.Group, Subscription: k.Subscription})
+	list, err := p.Reader.Incidents(
+		query.IncidentQuery{Page: p.page(shown), Group: k.Group, Subscription: k.Subscription})
 	p.failed(err)
 	return when(list.Total > 0, p.incidentTable("incidents", "Incidents", list))
 }

@@ -39,7 +39,7 @@ func (p *screen) endpointRow(w *webhook.Webhook) views.Row {
 	sent := cmp.Or(textf("last ping {}", p.ago(w.PingedAt)), inState(state.DeliveryDelivered, c.Delivered), dim("none"))
 	return row(elementID("w", w.ID),
 		all(p.linkTo(p.endpointAt(w.ID), name(p.webhookTitle(w))),
-			subline(join(" · ", nodes(receiverOf(w), when(w.Name != "", name(p.urlOf(w))), name(w.Description)))),
+			subline(p.aboutWebhook(w)),
 			subline(textf("belongs to {}", webhookOwner(w))), span("flag", when(w.IsManaged(), "from a file"))),
 		p.endpointState(w),
 		all(name(joinFirst(w.EventTypes, namesShown)), subline(textf("in {}", joinFirst(w.Groups, namesShown)))),
@@ -52,6 +52,11 @@ func (p *screen) endpointRow(w *webhook.Webhook) views.Row {
 
 // webhookTitle returns a webhook's name, or else its URL.
 func (p *screen) webhookTitle(w *webhook.Webhook) string { return cmp.Or(w.Name, p.urlOf(w)) }
+
+// aboutWebhook renders what a webhook's title leaves out.
+func (p *screen) aboutWebhook(w *webhook.Webhook) node {
+	return join(" · ", nodes(receiverOf(w), when(w.Name != "", name(p.urlOf(w))), name(w.Description)))
+}
 
 // receiverOf says what kind of receiver a webhook has.
 func receiverOf(w *webhook.Webhook) string {
@@ -140,7 +145,7 @@ func (p *screen) endpoint() []node {
 		views.Detail(
 			"endpoint",
 			name(p.webhookTitle(&w)),
-			block("dim", join(" · ", nodes(receiverOf(&w), when(w.Name != "", name(p.urlOf(&w))), name(w.Description)))),
+			block("dim", p.aboutWebhook(&w)),
 			block("state", p.endpointState(&w)),
 			block("text", name(w.BrokenReason)),
 			views.Buttons(

@@ -191,6 +191,13 @@ func contents(s *service, writer program.Release) map[string][]object {
 		}
 		require.NotEmpty(s.t, all[list], list)
 	}
+	for _, record := range all["audit"] { // the release has no labels
+		changes, _ := record["changes"].([]any)
+		for _, change := range changes {
+			fields, _ := change.(map[string]any)
+			delete(fields, "label")
+		}
+	}
 	return withoutJobRuns(all)
 }
 

@@ -73,6 +73,9 @@ func canRace(t test) bool {
 	if isSimulation(t) {
 		return strings.HasPrefix(t.name, "TestWhatever")
 	}
+	if t.pkg == "./test/sim/teams" { // a team's day takes minutes under the detector
+		return t.name == "TestIncidents_EachFailurePagesOnce"
+	}
 	return !isRule(t) && t.pkg != "." && t.pkg != "./test/suite"
 }
 
