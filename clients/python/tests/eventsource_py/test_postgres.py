@@ -124,7 +124,7 @@ async def test_the_manuals_statement_skips_an_event(service, database, python):
     await database.append()
     worker = python(PACKAGE / "tests/eventsource_py/projector.py", database.url, "a")
     await database.check_each_event_once(NAMES)
-    worker.kill()
+    worker.close()
     await database.append(2)
     page = (ROOT / "docs/integrate/eventsource.md").read_text()
     (statement,) = re.findall(r"-- PostgreSQL\n(.*?)```", page, re.S)
