@@ -170,7 +170,7 @@ func tiers() []tier {
 			name: "race", inputs: "internal/*.go client/*.go cmd test/sim",
 			stages: []stage{
 				{
-					name: "race", packages: all, race: true, flags: "-p 3", env: "GORACE=atexit_sleep_ms=0",
+					name: "race", packages: all, race: true, flags: "-p 3 -timeout 1h", env: "GORACE=atexit_sleep_ms=0",
 					takes: func(t test) bool { return canRace(t) && !isSlow(t) },
 				},
 				{
