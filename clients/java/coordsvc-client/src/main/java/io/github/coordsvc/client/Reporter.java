@@ -112,14 +112,13 @@ public final class Reporter implements AutoCloseable {
 
   /** Posts one task, because the loop would announce an orderly drain between two. */
   private void end(boolean failed) {
-    member.loop.post(
-        () -> {
-          member.departure.beginAtEnd();
-          if (failed) {
-            member.departure.blameFailure();
-          }
-          work.finished = true;
-        });
+    member.loop.post(() -> {
+      member.departure.beginAtEnd();
+      if (failed) {
+        member.departure.blameFailure();
+      }
+      work.finished = true;
+    });
     member.left.join();
   }
 
