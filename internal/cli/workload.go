@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"net/http"
@@ -16,6 +17,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/model/ranges"
 	"github.com/coordsvc/coordsvc/internal/model/wire"
+	"github.com/coordsvc/coordsvc/internal/rules/health"
 )
 
 func workloadPath(group string) string { return "/v1/workloads/" + url.PathEscape(group) }
@@ -86,13 +88,17 @@ func workloadShowCommand(s *streams) *cobra.Command {
 
 // heading counts a group's subscriptions by the words of their rows, and gives the group's health.
 func heading(w *rest.Workload, all []decoded[rest.Placement]) string {
-	byWord := map[string]int{}
+	byWord, rank := map[string]int{}, map[string]int{}
 	for i := range all {
-		byWord[stateWord(&all[i].value)]++
+		p := &all[i].value
+		word := stateWord(p)
+		byWord[word]++
+		rank[word] = slices.Index(health.States(), health.State(wire.Value(p.State)))
 	}
+	mostUrgentFirst := func(a, b string) int { return cmp.Or(rank[a]-rank[b], strings.Compare(a, b)) }
 	counts := []string{fmt.Sprintf("%d of %d %s", byWord[model.WordRunning], len(all), model.WordRunning)}
 	delete(byWord, model.WordRunning)
-	for _, word := range slices.Sorted(maps.Keys(byWord)) {
+	for _, word := range slices.SortedFunc(maps.Keys(byWord), mostUrgentFirst) {
 		counts = append(counts, fmt.Sprintf("%d %s", byWord[word], word))
 	}
 	h := wire.Value(w.Health)
