@@ -53,7 +53,8 @@ func TestWorkloadWaitEndsWithTheRolloutsVerdict(t *testing.T) {
 	complete := wait("v3", "1m")
 	assert.Zero(t, complete.code, complete.err)
 	assert.Contains(t, complete.out, "4 of 4 subscriptions")
-	assert.Regexp(t, `s-0 running new .* first v1 \d+ .* new v3 \d+ - -$`, s.prints("workload", "history", "default", "s-0"))
+	assert.Regexp(t, `s-0 running new .* first v1 \d+ .* new v3 \d+ - - ID GROUP `,
+		s.prints("workload", "history", "default", "s-0"))
 }
 
 func TestWorkloadApplyChecksAllFilesFirstAndListsChangedSettings(t *testing.T) {
