@@ -23,6 +23,7 @@ func TestEvents_AgreeWithAFullScan(t *testing.T) {
 		{Group: "g1", InstanceID: "w01"},
 		{Group: "g2", Types: []string{"orphan.*", "peer.joined"}},
 		{Types: []string{"leader.changed"}},
+		{Q: "W1", Types: []string{"peer.joined"}},
 	} {
 		var want []query.JournalEntry
 		for name, entry := range c.View().Events.All() {

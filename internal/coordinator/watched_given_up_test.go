@@ -2,6 +2,7 @@ package coordinator
 
 import (
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
@@ -74,5 +75,42 @@ func TestOfGroup_NamesAFailingVersionBehindItsReplacementsCrash(t *testing.T) {
 		c.announce("r", model.IntentHealthFailure, 0)
 		c.live(1)
 		assert.Regexp(t, "crash loop: .*last on r; the rollout of v2 is ", c.health())
+	})
+}
+
+func TestOutage_BeginsWhenTheLastDrainEnds(t *testing.T) {
+	withChoosers(t, func(c *choosers) {
+		delete(c.running, "old")
+		c.live(16)
+		c.standIn("r", "a", "b")
+		c.live(700)
+		c.start("new", "v1", "a", "b")
+		c.live(2)
+		delete(c.running, "r")
+		c.announce("r", model.IntentGraceful, time.Minute)
+		c.finish("new")
+		c.live(10)
+		c.finish("r")
+		stopped := time.Now()
+		c.live(29)
+		assert.Empty(t, c.alarms())
+		c.live(2)
+		assert.Equal(t, []model.EventType{model.EventSubscriptionOrphaned}, c.alarms())
+		assert.WithinDuration(t, stopped, c.View().Incidents.NewestIn("g", true).First(1)[0].StoppedAt, 0)
+	})
+}
+
+func TestIncident_BeginsAtTheLastHeartbeatOfAWorkerThatVanishesInItsDrain(t *testing.T) {
+	withChoosers(t, func(c *choosers) {
+		hb := c.running["old"]
+		hb.Pending, hb.HasPending = hb.Subscriptions, true
+		c.running["old"] = hb
+		c.announce("old", model.IntentGraceful, 2*time.Minute)
+		c.live(10)
+		lastHeard := time.Now().Add(-time.Second)
+		delete(c.running, "old")
+		c.live(60)
+		require.True(t, c.View().Peers.LookUp("g", "old").Vanished())
+		assert.WithinDuration(t, lastHeard, c.View().Incidents.NewestIn("g", true).First(1)[0].StoppedAt, 0)
 	})
 }

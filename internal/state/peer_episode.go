@@ -71,6 +71,8 @@ type Orphan struct {
 	Dropped bool `json:"dropped,omitempty"`
 	// WasCutOff is true if the same process has returned from a Cut, so that the work has probably never stopped.
 	WasCutOff bool `json:"was_cut_off,omitempty"`
+	// RanUntil is set if another worker, whose drain had begun earlier, has gone on with the work until then.
+	RanUntil time.Time `json:"ran_until,omitzero"`
 }
 
 // CauseOf returns why an orphaned subscription lost its owner.

@@ -76,9 +76,12 @@ func (o OrphanRef) OriginalCause() model.Status {
 	return o.Episode.CauseOf(o.Orphan)
 }
 
-// StoppedAt returns when an orphan's former owner last worked on it. For a drain, that is later than the orphan's
+// StoppedAt returns when any worker last worked on an orphan's subscription.
+func (o OrphanRef) StoppedAt() time.Time { return model.Later(o.OwnerStoppedAt(), o.RanUntil) }
+
+// OwnerStoppedAt returns when an orphan's former owner last worked on it. For a drain, that is later than the orphan's
 // opening.
-func (o OrphanRef) StoppedAt() time.Time {
+func (o OrphanRef) OwnerStoppedAt() time.Time {
 	if a := o.Absence(); a != nil {
 		return a.StoppedAt
 	}
@@ -93,7 +96,7 @@ func (o OrphanRef) StoppedAt() time.Time {
 }
 
 // SilentSince returns when the orphan's former owner was last heard, if it has left the work by falling silent. That is
-// before StoppedAt by the timeout. Otherwise it returns zero.
+// before OwnerStoppedAt by the timeout. Otherwise it returns zero.
 func (o OrphanRef) SilentSince() time.Time {
 	if p := o.Peer; p != nil && (p.TimedOut() || p.Vanished()) && !o.Dropped && !p.LastSeen.IsZero() {
 		return cmp.Or(p.SilentSince, p.LastSeen)

@@ -33,7 +33,7 @@ func departureOf(p *state.Peer, sub string) (_ departure, found bool) {
 		return departure{}, false
 	}
 	d := departure{OrphanRef: p.RefTo(p.Episode.Find(sub))}
-	d.at = cmp.Or(d.SilentSince(), d.StoppedAt())
+	d.at = cmp.Or(d.SilentSince(), d.OwnerStoppedAt())
 	d.mayBeEarlier = !d.SilentSince().IsZero() && !p.SilentSince.IsZero()
 	return d, true
 }

@@ -81,7 +81,7 @@ func troubleBegan(s *state.State, a *state.OpenAlarm) time.Time {
 	}
 	if p := s.Peers.OrphanOwner(a.Group, a.Subscription); p != nil {
 		if o := p.RefTo(p.Episode.Find(a.Subscription)); o.State != model.OrphanResolved {
-			began = model.Earlier(began, cmp.Or(o.SilentSince(), began))
+			began = model.Earlier(began, model.Later(cmp.Or(o.SilentSince(), began), o.RanUntil))
 		}
 	}
 	for _, r := range earlierOutages(s, a.Group, a.Subscription) {

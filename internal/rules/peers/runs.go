@@ -2,6 +2,7 @@ package peers
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"time"
 
@@ -119,7 +120,36 @@ func endRuns(
 	}
 	set.EndedAt = set.EndedAt.UTC()
 	d.RecordRunSet(&set)
+	if old.Drain != nil && !set.Waits {
+		extendOrphans(d, old, &set)
+	}
 	return &set
+}
+
+// extendOrphans tells the orphans of other workers how long a drain has gone on with their subscriptions. A successor
+// can leave before the worker that it was to relieve has stopped, as in a hand-back.
+func extendOrphans(d *state.Draft, drained *state.Peer, ended *state.RunSet) {
+	changed := map[string]*state.Peer{}
+	for _, sub := range ended.Subscriptions {
+		owner := d.Peers.OrphanOwner(ended.Group, sub)
+		if owner == nil || owner.ID == drained.ID || !isOutlasted(owner, sub, ended.EndedAt) {
+			continue
+		}
+		if changed[owner.ID] == nil {
+			changed[owner.ID] = new(*owner)
+			changed[owner.ID].Episode = cloneEpisode(owner.Episode)
+		}
+		changed[owner.ID].Episode.Find(sub).RanUntil = ended.EndedAt
+	}
+	for _, id := range slices.Sorted(maps.Keys(changed)) {
+		d.PutPeer(changed[id])
+	}
+}
+
+// isOutlasted reports whether a peer's orphan is unresolved, and would date from before another worker's stop.
+func isOutlasted(p *state.Peer, sub string, stop time.Time) bool {
+	o := p.RefTo(p.Episode.Find(sub))
+	return o.State != model.OrphanResolved && !o.Covered() && o.StoppedAt().Before(stop)
 }
 
 // endOfDrain returns when a draining process has stopped the runs that its new record lacks.
