@@ -6,17 +6,10 @@ import (
 	"os/signal"
 	"syscall"
 
-	"github.com/coordsvc/coordsvc/internal/agent/keeper"
 	"github.com/coordsvc/coordsvc/internal/cli"
 )
 
-func main() {
-	if keeper.IsKeeper() {
-		keeper.Main()
-		return
-	}
-	os.Exit(run())
-}
+func main() { os.Exit(run()) }
 
 func run() int {
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM)

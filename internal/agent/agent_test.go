@@ -16,16 +16,9 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/coordsvc/coordsvc/client"
-	"github.com/coordsvc/coordsvc/internal/agent/keeper"
 )
 
-func TestMain(m *testing.M) {
-	if keeper.IsKeeper() {
-		keeper.Main()
-		return
-	}
-	goleak.VerifyTestMain(m)
-}
+func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 func TestReadNames_NamesAreReadAsJSONOrAsShellsWriteThem(t *testing.T) {
 	for text, want := range map[string][]string{

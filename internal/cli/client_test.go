@@ -12,16 +12,9 @@ import (
 	"github.com/stretchr/testify/require"
 	"go.uber.org/goleak"
 
-	"github.com/coordsvc/coordsvc/internal/agent/keeper"
 )
 
-func TestMain(m *testing.M) {
-	if keeper.IsKeeper() {
-		keeper.Main()
-		return
-	}
-	goleak.VerifyTestMain(m)
-}
+func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 // answer is what the fake service says to one request.
 type answer struct {

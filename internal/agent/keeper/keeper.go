@@ -26,11 +26,17 @@ const (
 	pollInterval = 20 * time.Millisecond
 )
 
-// IsKeeper reports whether this process was started as a keeper. It must then call Main, and exit.
-func IsKeeper() bool { return len(os.Args) == 2 && os.Args[0] == processName }
+// init turns a process that Start has started into a keeper. Go initialises this package before most others, because it
+// has few imports, and initialising them all would double the cost of an agent's step.
+func init() { //nolint:gochecknoinits // main runs too late
+	if len(os.Args) == 2 && os.Args[0] == processName {
+		keep()
+		os.Exit(0)
+	}
+}
 
-// Main is the entry point of a keeper process. It supervises one program, and returns when that has ended.
-func Main() {
+// keep supervises one program, and returns when that has ended.
+func keep() {
 	fd, _ := strconv.Atoi(os.Args[1])
 	syscall.CloseOnExec(fd)
 	socket := os.NewFile(uintptr(fd), "agent")

@@ -33,7 +33,7 @@ type Program struct {
 	pid     atomic.Int64
 }
 
-// Start starts a keeper, and returns once that has started the program. The executable must check IsKeeper.
+// Start starts a keeper, and returns once that has started the program.
 func Start(spec Spec, streams Streams, log *slog.Logger) (*Program, error) {
 	p := &Program{log: log}
 	if err := p.startKeeper(streams); err != nil {

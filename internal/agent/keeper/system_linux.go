@@ -1,7 +1,6 @@
 package keeper
 
 import (
-	"cmp"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -9,7 +8,6 @@ import (
 	"strings"
 	"syscall"
 
-	"github.com/prometheus/procfs"
 	"golang.org/x/sys/unix"
 )
 
@@ -56,31 +54,3 @@ func pipeAt(pid, descriptor int) string {
 	return target
 }
 
-// descendants returns this process's descendants, parents before their children.
-func descendants() (found []process) {
-	self, err := procfs.Self()
-	if err != nil || self.PID != os.Getpid() { // the numbers in /proc belong to another namespace
-		return nil
-	}
-	all, _ := procfs.AllProcs()
-	children := map[int][]procfs.ProcStat{}
-	for _, p := range all {
-		if stat, err := p.Stat(); err == nil { // otherwise the process has exited
-			children[stat.PPID] = append(children[stat.PPID], stat)
-		}
-	}
-	add := func(parent, top int) {
-		for _, p := range children[parent] {
-			found = append(found, process{
-				pid: p.PID, parent: parent, group: p.PGRP, session: p.Session, top: cmp.Or(top, p.PID),
-				ended: p.State == "Z",
-			})
-		}
-		delete(children, parent) // a reused pid must not create a cycle
-	}
-	add(self.PID, 0)
-	for i := 0; i < len(found); i++ { //nolint:intrange // the list grows
-		add(found[i].pid, found[i].top)
-	}
-	return found
-}
