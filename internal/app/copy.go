@@ -254,3 +254,14 @@ func (o *Options) checkDataDir() error {
 	}
 	return nil
 }
+
+// FoldStore folds the log of a stopped service's embedded store, as a clean stop does.
+func FoldStore(ctx context.Context, o Options) error {
+	if o.store() != StoreEmbedded {
+		return fmt.Errorf("only the embedded store has a log to fold, and these settings select %s", o.store())
+	}
+	if err := o.checkDataDir(); err != nil {
+		return err
+	}
+	return file.Fold(ctx, o.DataDir)
+}

@@ -17,7 +17,7 @@ func storeCommand(s *streams) *cobra.Command {
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
 	parent.AddCommand(storeSchemaCommand(s), storeCopyCommand(s), storeBackupCommand(s), storeRestoreCommand(s),
-		storeCheckCommand(s))
+		storeCheckCommand(s), storeFoldCommand(s))
 	return parent
 }
 
@@ -30,6 +30,30 @@ func storeSchemaCommand(s *streams) *cobra.Command {
 	}
 	cmd.Flags().StringVar(&schema, "postgres-schema", app.Defaults().Postgres.Schema, "schema of the tables")
 	cmd.Flags().StringVar(&role, "role", "coordsvc", "the role that the service connects as")
+	return cmd
+}
+
+func storeFoldCommand(s *streams) *cobra.Command {
+	flags := settings.NewFlags(s.environ)
+	cmd := &cobra.Command{
+		Use: "fold", Short: "Prepare the embedded store of a killed service for a rollback", Args: cobra.NoArgs,
+		Example: "  coordsvc store fold --data-dir ./coordsvc-data",
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			config, err := s.load(flags)
+			if err != nil {
+				return err
+			}
+			if err := app.FoldStore(cmd.Context(), config.Options); err != nil {
+				return err
+			}
+			s.printf("The log in %s is folded. Before a rollback to %s, also run `coordsvc store check`.\n",
+				printable(config.Options.DataDir), app.LastRelease())
+			return nil
+		},
+	}
+	flags.RegisterHidden(cmd, `Fold the embedded store's log into its records, as a clean stop does. Until then, the last release
+refuses the file of a service that has crashed or was killed. Run it as the service's user, and give
+the store's settings as for serve.`)
 	return cmd
 }
 

@@ -15,6 +15,11 @@ import (
 	"github.com/coordsvc/coordsvc/internal/ledger"
 )
 
+const foldAdvice = `%s opens the embedded store only after a clean stop.
+  After a crash or a kill, it refuses the file and advises moving it away. Don't, because that loses all data.
+  Run ` + "`coordsvc store fold`" + ` with this version instead.
+`
+
 func storeCheckCommand(s *streams) *cobra.Command {
 	var commit string
 	client := &clientFlags{streams: s}
@@ -31,9 +36,12 @@ serve's store settings instead.`,
 				return usageError("--for: %q is not the last release; this version can be rolled back only to %s",
 					commit, app.LastRelease())
 			}
-			lacks, err := findLacks(cmd.Context(), client, stopped)
+			lacks, store, err := findLacks(cmd.Context(), client, stopped)
 			if err != nil {
 				return err
+			}
+			if store == app.StoreEmbedded {
+				client.printf(foldAdvice, app.LastRelease())
 			}
 			return printLacks(client, lacks)
 		},
@@ -53,23 +61,28 @@ func isLastRelease(commit string) bool {
 	return strings.HasPrefix(commit, app.LastRelease()) || commit == app.LastRelease()[:shortest]
 }
 
-func findLacks(ctx context.Context, client *clientFlags, stopped *settings.Flags) ([]app.UnsupportedFeature, error) {
+// findLacks also returns the name of the store.
+func findLacks(
+	ctx context.Context, client *clientFlags, stopped *settings.Flags,
+) (lacks []app.UnsupportedFeature, store string, err error) {
 	if stopped.AnyGiven() && client.server == "" {
 		config, err := client.streams.load(stopped)
 		if err != nil {
-			return nil, err
+			return nil, "", err
 		}
-		return app.CheckStore(ctx, config.Options)
+		lacks, err = app.CheckStore(ctx, config.Options)
+		return lacks, config.Options.Origin().Store, err
 	}
 	var b *ledger.Backup
-	err := downloadBackup(ctx, client, func(body io.Reader) (err error) {
+	err = downloadBackup(ctx, client, func(body io.Reader) (err error) {
 		b, err = ledger.ReadBackup(body)
 		return err
 	})
 	if err != nil {
-		return nil, err
+		return nil, "", err
 	}
-	return app.CheckBackup(ctx, b)
+	lacks, err = app.CheckBackup(ctx, b)
+	return lacks, b.Store, err
 }
 
 func printLacks(client *clientFlags, lacks []app.UnsupportedFeature) error {

@@ -27,11 +27,19 @@ func (s *Store) compact(limit int64) {
 	if used := size - free; used > limit || 3*used > free {
 		return
 	}
-	s.compactFailed = s.Scrub() != nil
+	s.compactFailed = s.rewrite() != nil
 }
 
-// Scrub replaces the file by a copy without free pages. It implements ledger.Scrubber.
+// Scrub erases overwritten values from the log and from free pages. It implements ledger.Scrubber.
 func (s *Store) Scrub() error {
+	if err := s.foldAll(); err != nil {
+		return err
+	}
+	return s.rewrite()
+}
+
+// rewrite replaces the file by a copy without free pages.
+func (s *Store) rewrite() error {
 	var smaller *bolt.DB
 	err := s.dir.Replace(func(path string) (err error) {
 		if smaller, err = openDatabase(path, time.Second); err != nil {

@@ -45,12 +45,31 @@ func checksum(key, rest []byte) uint32 {
 	return crc32.Update(crc32.Checksum(key, table), table, rest)
 }
 
+// putRecord replaces or deletes a record, and updates the head's summary.
+func putRecord(tx *bolt.Tx, h *head, key []byte, v version) error {
+	bucket := tx.Bucket(recordsBucket)
+	if old := bucket.Get(key); old != nil {
+		number, _, err := decode(key, old)
+		if err != nil {
+			return err
+		}
+		h.remove(key, number)
+	}
+	if v.value == nil {
+		return bucket.Delete(key)
+	}
+	h.add(key, v.number)
+	return bucket.Put(key, encode(key, v.number, v.value))
+}
+
 // head summarises the store's content, so that Load can detect missing or outdated records.
 type head struct {
 	number uint64
 	count  uint64
 	// fingerprint is the XOR of all records' fingerprints, so it can be updated one record at a time.
 	fingerprint uint64
+	// logged counts the entries in the log, whose writes count and fingerprint ignore.
+	logged uint64
 }
 
 func (h *head) add(key []byte, number uint64) {
@@ -78,8 +97,14 @@ func (h head) put(tx *bolt.Tx) error {
 	for _, n := range []uint64{h.count, h.fingerprint} {
 		value = binary.BigEndian.AppendUint64(value, n)
 	}
+	if h.logged > 0 { // versions that would overlook the log refuse this longer head
+		value = binary.BigEndian.AppendUint64(value, h.logged)
+	}
 	return tx.Bucket(headBucket).Put(headKey, encode(headKey, h.number, value))
 }
+
+var errUnknownFormat = fmt.Errorf(
+	"%w: its format is unknown to this version; use the version that wrote it, or a newer one", ledger.ErrCorrupt)
 
 func headOf(tx *bolt.Tx) (head, error) {
 	bucket := tx.Bucket(headBucket)
@@ -92,12 +117,16 @@ func headOf(tx *bolt.Tx) (head, error) {
 	if err != nil {
 		return head{}, err
 	}
-	if len(value) != 16 {
-		return head{},
-			fmt.Errorf("%w: its format is unknown to this version; use the version that wrote it, or a newer one",
-				ledger.ErrCorrupt)
+	h := head{number: number}
+	switch len(value) {
+	case 24:
+		h.logged = binary.BigEndian.Uint64(value[16:])
+	case 16:
+	default:
+		return head{}, errUnknownFormat
 	}
-	return head{number, binary.BigEndian.Uint64(value), binary.BigEndian.Uint64(value[8:])}, nil
+	h.count, h.fingerprint = binary.BigEndian.Uint64(value), binary.BigEndian.Uint64(value[8:])
+	return h, nil
 }
 
 // putLoad stores the entry number at which Load started a term, and the number of the last real entry before it.

@@ -5,10 +5,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"math"
 	"runtime/debug"
-	"slices"
 	"time"
 
 	bolt "go.etcd.io/bbolt"
@@ -36,6 +34,7 @@ type Store struct {
 	// if the last compaction has failed.
 	dirUnsynced, compactFailed bool
 	space                      space
+	backlog                    backlog
 }
 
 var _ ledger.Store = (*Store)(nil)
@@ -64,12 +63,15 @@ func Open(ctx context.Context, o Options) (*Store, error) {
 	return s, nil
 }
 
-// describeError adds the database's path to an error, and advice if the database is corrupt.
+// describeError adds the database's path to an error, and advice if the database is damaged.
 func describeError(path string, err error) error {
-	if !errors.Is(err, ledger.ErrCorrupt) {
-		return err
+	switch {
+	case errors.Is(err, errUnknownFormat):
+		return fmt.Errorf("%s: %w", path, err)
+	case errors.Is(err, ledger.ErrCorrupt):
+		return fmt.Errorf("%s: %w; keep this file, and restore a backup into a new data directory", path, err)
 	}
-	return fmt.Errorf("%s: %w; restore it, or move it away together with %s to start empty", path, err, Marker)
+	return err
 }
 
 func openDatabase(path string, timeout time.Duration) (db *bolt.DB, err error) {
@@ -120,8 +122,12 @@ func createEmpty(path string) error {
 func (s *Store) Load(_ context.Context, session string) (records map[string][]byte, newest uint64, err error) {
 	defer recoverFromCorruption(&err)()
 	var found head
+	var logged backlog
 	err = s.update(func(tx *bolt.Tx) error {
-		if records, found, err = read(tx); err != nil {
+		if records, found, err = read(tx); err == nil {
+			logged, err = readLog(tx, found)
+		}
+		if err != nil {
 			return describeError(s.dir.Database(), err)
 		}
 		s.resumed = newestEntry(tx, found)
@@ -131,7 +137,14 @@ func (s *Store) Load(_ context.Context, session string) (records map[string][]by
 	if err != nil {
 		return nil, 0, classify(err)
 	}
-	s.session = session
+	for key, v := range logged.unfolded {
+		if v.value == nil {
+			delete(records, key)
+		} else {
+			records[key] = v.value
+		}
+	}
+	s.session, s.backlog = session, logged
 	s.compactFailed = false
 	s.compact(math.MaxInt64)
 	return records, found.number, nil
@@ -153,7 +166,7 @@ func read(tx *bolt.Tx) (map[string][]byte, head, error) {
 	if bucket == nil {
 		return nil, head{}, fmt.Errorf("%w: it has no records", ledger.ErrCorrupt)
 	}
-	is := head{number: want.number}
+	is := head{number: want.number, logged: want.logged}
 	records := make(map[string][]byte, want.count)
 	err = bucket.ForEach(func(key, stored []byte) error {
 		number, value, err := decode(key, stored)
@@ -177,59 +190,37 @@ func (s *Store) Append(_ context.Context, session string, e ledger.Entry) (err e
 		return ledger.ErrDeposed
 	}
 	defer recoverFromCorruption(&err)()
+	if s.backlog.isFoldDue() {
+		s.backlog.beginFold()
+	}
+	writes := ledger.AppendWrites(nil, e.Writes)
+	packed, folded := pack(e.Number, writes), 0
 	err = s.update(func(tx *bolt.Tx) error {
 		now, err := headOf(tx)
 		switch {
 		case err != nil:
 			return err
-		case now.number == e.Number && isLastEntry(tx, e):
+		case now.number == e.Number && bytes.Equal(loggedEntry(tx, logKey(e.Number)), packed):
 			return nil
 		case now.number != e.Number-1:
 			return ledger.ErrDeposed
 		}
-		bucket := tx.Bucket(recordsBucket)
-		for _, key := range slices.Sorted(maps.Keys(e.Writes)) { // bbolt inserts sorted keys faster
-			name := []byte(key)
-			value := e.Writes[key]
-			if old := bucket.Get(name); old != nil {
-				number, _, err := decode(name, old)
-				if err != nil {
-					return err
-				}
-				now.remove(name, number)
-			}
-			if value == nil {
-				err = bucket.Delete(name)
-			} else {
-				now.add(name, e.Number)
-				err = bucket.Put(name, encode(name, e.Number, value))
-			}
-			if err != nil {
-				return err
-			}
+		if folded, err = s.backlog.foldSome(tx, &now, foldStep+len(writes)); err != nil {
+			return err
 		}
-		now.number = e.Number
+		if err := appendToLog(tx, &now, e.Number, packed); err != nil {
+			return err
+		}
 		return now.put(tx)
 	})
 	if err == nil {
+		s.backlog.confirm(folded)
+		s.backlog.add(e)
 		s.compact(maxLiveCompaction)
 	}
 	return classify(err)
 }
 
-// isLastEntry reports whether an entry is the last one that was written.
-func isLastEntry(tx *bolt.Tx, e ledger.Entry) bool {
-	for key, value := range e.Writes {
-		number, is, err := decode([]byte(key), tx.Bucket(recordsBucket).Get([]byte(key)))
-		if value == nil && err != nil {
-			continue // it is gone
-		}
-		if err != nil || number != e.Number || !bytes.Equal(is, value) {
-			return false
-		}
-	}
-	return true
-}
 
 // classify marks an error of the file system, such as a full disk, as temporary.
 func classify(err error) error {
@@ -239,5 +230,9 @@ func classify(err error) error {
 	return fmt.Errorf("%w: %w", ledger.ErrUnavailable, err)
 }
 
-// Close lets others open the directory.
-func (s *Store) Close() error { return errors.Join(s.db.Close(), s.dir.Close()) }
+// Close folds the log, so that the last release can open the file, and lets others open the directory.
+func (s *Store) Close() error {
+	err := s.foldAll()
+	s.backlog = backlog{}
+	return errors.Join(err, s.db.Close(), s.dir.Close())
+}

@@ -71,7 +71,7 @@ func refuses(t *testing.T, dir string, says ...string) {
 		require.NoError(t, s.Close())
 	}
 	require.ErrorIs(t, err, ledger.ErrCorrupt)
-	for _, part := range append(says, Marker) {
+	for _, part := range append(says, "restore a backup") {
 		assert.ErrorContains(t, err, part)
 	}
 	after, err := os.ReadFile(filepath.Join(dir, Database))
@@ -187,6 +187,7 @@ func TestCompactShrinksAFileThatIsMostlyFree(t *testing.T) {
 		number++
 		require.NoError(t, s.Append(t.Context(), "2",
 			ledger.Entry{Number: number, Writes: map[string][]byte{"b": value}}))
+		require.NoError(t, s.foldAll())
 	}
 	require.NoError(t, s.Close())
 	info, err := os.Stat(database)
@@ -209,6 +210,7 @@ func TestCompactKeepsTheOldFileIfTheCopyFails(t *testing.T) {
 		number++
 		require.NoError(t, s.Append(t.Context(), "2",
 			ledger.Entry{Number: number, Writes: map[string][]byte{"b": value}}))
+		require.NoError(t, s.foldAll())
 		if i == 0 {
 			require.NoError(t, os.Rename(dir, elsewhere))
 		}

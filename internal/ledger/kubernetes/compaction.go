@@ -80,7 +80,7 @@ func (s *Store) compact(ctx context.Context, c *compaction) error {
 	if err != nil {
 		return err
 	}
-	snapshot, err := s.writeParts(ctx, c.floor, appendWrites(nil, records))
+	snapshot, err := s.writeParts(ctx, c.floor, ledger.AppendWrites(nil, records))
 	if err == nil {
 		c.snapshot.Store(&snapshot)
 	}

@@ -43,7 +43,7 @@ func (s *Store) readHead(ctx context.Context) (head, error) {
 		return head{}, fmt.Errorf("%w: the Secret %s is damaged, or a later version wrote it", ledger.ErrCorrupt,
 			o.Metadata.Name)
 	}
-	h.tail, err = decompress(o.Data["tail"])
+	h.tail, err = ledger.Decompress(o.Data["tail"])
 	return h, err
 }
 
@@ -86,7 +86,7 @@ func (s *Store) writeHead(ctx context.Context, next head) error {
 		return err
 	}
 	o := s.secrets.object("head", s.head.version)
-	o.Data = map[string][]byte{"head": text, "tail": compress(next.tail)}
+	o.Data = map[string][]byte{"head": text, "tail": ledger.Compress(next.tail)}
 	next.version, err = s.write(ctx, o)
 	if err == nil {
 		s.head = next

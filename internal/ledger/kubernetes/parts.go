@@ -21,7 +21,7 @@ const maxPartBytes = 128 << 10
 
 // writeParts stores a log, and returns the suffixes of the Secrets' names.
 func (s *Store) writeParts(ctx context.Context, number uint64, log []byte) (parts []string, err error) {
-	for content := range slices.Chunk(compress(log), maxPartBytes) {
+	for content := range slices.Chunk(ledger.Compress(log), maxPartBytes) {
 		part := fmt.Sprintf("%d-%.6x", number, sha256.Sum256(content))
 		o := s.secrets.object(part, version{})
 		o.Metadata.Labels[labelNumber] = strconv.FormatUint(number, 10)
@@ -54,11 +54,11 @@ func (s *Store) readRecords(ctx context.Context, parts []string, tail []byte) (m
 	if err := reading.Wait(); err != nil {
 		return nil, err
 	}
-	log, err := decompress(slices.Concat(contents...))
+	log, err := ledger.Decompress(slices.Concat(contents...))
 	if err != nil {
 		return nil, err
 	}
-	return replay(append(log, tail...))
+	return ledger.Replay(append(log, tail...))
 }
 
 // deleteBelow deletes all parts with a number below floor, including those that no head ever listed. The request is

@@ -142,7 +142,7 @@ func (s *Store) Append(ctx context.Context, session string, e ledger.Entry) erro
 	next.Hash = hash
 	next.Number = e.Number
 	next.Entry = e.Number
-	next.tail = appendWrites(slices.Clip(next.tail), e.Writes)
+	next.tail = ledger.AppendWrites(slices.Clip(next.tail), e.Writes)
 	if len(next.tail) > maxTailBytes {
 		parts, err := s.writeParts(ctx, e.Number, next.tail)
 		if err != nil {

@@ -1,4 +1,4 @@
-package kubernetes
+package ledger
 
 import (
 	"encoding/binary"
@@ -9,16 +9,14 @@ import (
 	"sync"
 
 	"github.com/klauspost/compress/zstd"
-
-	"github.com/coordsvc/coordsvc/internal/ledger"
 )
 
 // A log is a sequence of writes. A write is a key and a value, each after its length plus one. The length 0 instead of
 // a value deletes the key. Stored logs are zstd frames, which can be concatenated too.
 
-// appendWrites appends the encoded writes to log. The encoding is deterministic, so that a retry produces the same
-// parts.
-func appendWrites(log []byte, writes map[string][]byte) []byte {
+// AppendWrites appends the encoded writes to log. The encoding is deterministic, so that a retry produces the same
+// bytes.
+func AppendWrites(log []byte, writes map[string][]byte) []byte {
 	for _, key := range slices.Sorted(maps.Keys(writes)) {
 		log = binary.AppendUvarint(log, uint64(len(key))+1)
 		log = append(log, key...)
@@ -32,25 +30,32 @@ func appendWrites(log []byte, writes map[string][]byte) []byte {
 	return log
 }
 
-var errTruncated = fmt.Errorf("%w: the log ends within a write", ledger.ErrCorrupt)
+var errTruncated = fmt.Errorf("%w: the log ends within a write", ErrCorrupt)
 
-// replay applies a log's writes in order, and returns the resulting records.
-func replay(log []byte) (map[string][]byte, error) {
-	records := map[string][]byte{}
+// ReadWrites calls apply for each write of a log, in order. A nil value deletes its key.
+func ReadWrites(log []byte, apply func(key string, value []byte)) error {
 	for len(log) > 0 {
 		key, rest, keyErr := cutField(log)
 		value, rest, valueErr := cutField(rest)
 		if errors.Join(keyErr, valueErr) != nil {
-			return nil, errTruncated
+			return errTruncated
 		}
-		if value == nil {
-			delete(records, string(key))
-		} else {
-			records[string(key)] = slices.Clone(value)
-		}
+		apply(string(key), slices.Clone(value))
 		log = rest
 	}
-	return records, nil
+	return nil
+}
+
+// Replay returns the records that result from a log's writes.
+func Replay(log []byte) (map[string][]byte, error) {
+	records := map[string][]byte{}
+	return records, ReadWrites(log, func(key string, value []byte) {
+		if value == nil {
+			delete(records, key)
+		} else {
+			records[key] = value
+		}
+	})
 }
 
 func cutField(log []byte) (field, rest []byte, err error) {
@@ -79,12 +84,14 @@ var (
 	})
 )
 
-func compress(log []byte) []byte { return compressor().EncodeAll(log, nil) }
+// Compress packs a log for storage.
+func Compress(log []byte) []byte { return compressor().EncodeAll(log, nil) }
 
-func decompress(frames []byte) ([]byte, error) {
+// Decompress unpacks one or more results of Compress.
+func Decompress(frames []byte) ([]byte, error) {
 	log, err := decompressor().DecodeAll(frames, nil)
 	if err != nil {
-		return nil, fmt.Errorf("%w: %w", ledger.ErrCorrupt, err)
+		return nil, fmt.Errorf("%w: %w", ErrCorrupt, err)
 	}
 	return log, nil
 }
