@@ -7,6 +7,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/ledger"
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/monitor/timers"
 	"github.com/coordsvc/coordsvc/internal/rules"
 	"github.com/coordsvc/coordsvc/internal/rules/audit"
 	"github.com/coordsvc/coordsvc/internal/rules/elections"
@@ -16,15 +17,21 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// pollEvery is the longest time for which the writer waits before it checks the deadlines again.
-const pollEvery = 50 * time.Millisecond
+// The writer checks the rules' deadlines after a tenth of the time for which nothing has been stored, within these
+// bounds. Every such deadline comes from a stored change, so a short one is met closely, and an idle service sleeps.
+const (
+	minPoll, maxPoll = 50 * time.Millisecond, 250 * time.Millisecond
+	pollsPerRest     = 10
+)
 
-// UntilDue returns how long the writer may wait for a command. Heartbeat timeouts, leases and drain deadlines shorten
-// the wait, so that their events follow within milliseconds.
+// UntilDue returns how long the writer may wait for a command. Timers and drain deadlines shorten the wait, so that
+// their events follow within milliseconds.
 func (m *Monitor) UntilDue(v *state.State) time.Duration {
-	wait := m.Leases.UntilExpiry(m.Presence.UntilExpiry(pollEvery))
-	wait = m.lifelines.UntilExpiry(wait)
 	now := m.opts.Now()
+	wait := m.Presence.UntilExpiry(min(max(now.Sub(m.storedAt)/pollsPerRest, minPoll), maxPoll))
+	for _, set := range []*timers.Set{m.Leases, m.lifelines, m.disconnects} {
+		wait = set.UntilExpiry(wait)
+	}
 	for p := range v.Peers.DrainExpired(now.Add(wait)) {
 		wait = p.Drain.Deadline.Sub(now)
 		break

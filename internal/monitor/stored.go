@@ -10,6 +10,7 @@ import (
 // Stored updates the timeouts after a ledger entry was stored, logs its events, and wakes the held heartbeats that it
 // affects.
 func (m *Monitor) Stored(d *state.Draft) {
+	m.storedAt = d.Now
 	changed := slices.Concat(d.WrittenPeers(), d.ChangedReplies())
 	m.peers.invalidate(&d.State, changed, slices.Concat(d.ChangedWorkloads(), d.Restored))
 	for _, group := range d.ChangedOverrides() {

@@ -102,14 +102,15 @@ func (w *workReview) noteDismissals(d *state.Draft) {
 	})
 }
 
-// sendersBySubscription leaves out the subscriptions that neither have a failed message nor are failing.
+// sendersBySubscription leaves out the subscriptions that are not failing and cannot be, because most messages of each
+// batch have succeeded.
 func sendersBySubscription(s *state.State, group string, senders []presence.Sender) map[string][]*presence.Sender {
 	bySub := map[string][]*presence.Sender{}
 	for _, stall := range s.Stalls.OfWorkIn(group) {
 		bySub[stall.Subscription] = nil
 	}
 	for i := range senders {
-		if slices.ContainsFunc(senders[i].Batches, func(b presence.Batch) bool { return b.Failed > 0 }) {
+		if slices.ContainsFunc(senders[i].Batches, func(b presence.Batch) bool { return b.Failed >= b.Succeeded }) {
 			for _, sub := range senders[i].Subscriptions {
 				bySub[sub] = nil
 			}

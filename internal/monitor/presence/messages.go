@@ -117,12 +117,15 @@ func (m *Messages) Senders(now time.Time) map[string][]Sender {
 			keptFor = time.Minute
 		}
 		maps.DeleteFunc(senders, func(_ model.Process, s *Sender) bool { return now.Sub(s.heardAt) > keptFor })
-		for _, s := range senders {
-			all[group] = append(all[group], *s)
-		}
 		if len(senders) == 0 {
 			delete(m.byGroup, group)
+			continue
 		}
+		copies := make([]Sender, 0, len(senders))
+		for _, s := range senders {
+			copies = append(copies, *s)
+		}
+		all[group] = copies
 	}
 	return all
 }
