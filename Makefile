@@ -148,8 +148,9 @@ teams: # 500 random teams in virtual time; TEAM_START=N TEAM_SEEDS=1 for one aga
 	SIM_START=$${TEAM_START:-1} SIM_SEEDS=$$((2 * $${TEAM_SEEDS:-500})) $(GO) test -timeout 0 -run RandomBadDeploys ./test/sim
 
 .PHONY: crash
-crash: # kill -9 at 200 random instants under load, and of 100 leaders each on Consul and PostgreSQL
+crash: # kill -9 at 200 random instants under load, in 200 folds of the embedded store, and of 100 leaders each on Consul and PostgreSQL
 	scripts/services install consul postgres
+	COORDSVC_KILLS=200 $(GO) test -count=1 -v -run KillInAFold ./internal/ledger/file
 	COORDSVC_KILLS=200 $(GO) test -timeout 30m -count=1 -v -run 'KillAtRandom|KilledLeaders' -tags e2e,engines ./test/e2e
 
 .PHONY: chaos
@@ -170,11 +171,11 @@ agent-cycles: # The agent in full: 1,000 starts and stops without a lost signal,
 	COORDSVC_FULL=1 $(GO) test -timeout 20m -count=1 -v -run 'NoSignalIsLost|AgentNeedsLittleMemory' -tags e2e ./test/e2e
 
 .PHONY: bench-versus
-bench-versus: # coordsvc beside Kafka's consumer groups, and its steps beside a polled table
-	scripts/services install kafka
+bench-versus: # coordsvc beside Kafka's consumer groups, etcd's leases, Consul's TTL checks and a polled table
+	scripts/services install kafka etcd consul
 	scripts/install postgresql psycopg
 	$(GO) test -tags load -run '^$$' -bench Table -benchtime 1x ./test/load
-	$(GO) test -tags load -run '^$$' -bench . -benchtime 1x -timeout 20m ./test/load/versus
+	$(GO) test -tags load -run '^$$' -bench . -benchtime 1x -timeout 60m ./test/load/versus
 
 .PHONY: bench-parts
 bench-parts: # Benchmark the coordinator, the store and the API separately

@@ -128,6 +128,16 @@ func (i *instance) node(do string, n int) {
 	}
 }
 
+// PID returns the process of node n of etcd or Consul.
+func (i *instance) PID(n int) int {
+	text, _ := os.ReadFile(filepath.Join(i.dir, i.name, strconv.Itoa(n), "pid")) // without it, Atoi fails
+	pid, err := strconv.Atoi(strings.TrimSpace(string(text)))
+	if err != nil {
+		i.fail("node %d of %s has no process: %v", n, i.name, err)
+	}
+	return pid
+}
+
 // Kill ends node n as a crash would (SIGKILL), and returns when it is gone. What it holds on disk stays.
 func (i *instance) Kill(n int) { i.node("kill", n) }
 

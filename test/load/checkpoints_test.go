@@ -3,17 +3,10 @@
 package load
 
 import (
-	"errors"
-	"io"
-	"net/http"
-	"regexp"
 	"slices"
-	"strconv"
 	"sync"
 	"testing"
 	"time"
-
-	"github.com/stretchr/testify/require"
 )
 
 const (
@@ -21,40 +14,44 @@ const (
 	chartsLimit    = "--max-memory=512MiB"
 	// measuredFor is a multiple of most periods.
 	measuredFor = 30 * time.Second
+	// withFolds is long enough for the embedded store to fold its log twice.
+	withFolds = 5 * time.Minute
 )
 
 // BenchmarkCheckpoints lets tenants step on worker processes and the embedded store. Each step saves a new value.
 func BenchmarkCheckpoints(b *testing.B) {
-	run := func(name, language string, s shape) {
+	run := func(name, language string, s shape, length time.Duration) {
 		b.Run(name, func(b *testing.B) {
 			service := spawn(b, defaultTimeout, chartsLimit)
-			measureSteps(b, service, stepOn(b, service, s, stepWorker(b, language)))
+			measureSteps(b, service, stepOn(b, service, s, stepWorker(b, language)), length)
 		})
 	}
 	for _, language := range []string{"Go", "Python", "TypeScript", "Java"} {
-		run(language, language, shape{tenants: 1000, workers: 1, every: 30, size: 100})
+		run(language, language, shape{tenants: 1000, workers: 1, every: 30, size: 100}, measuredFor)
 	}
-	run("small", "Go", shape{tenants: 10_000, workers: 20, every: 30, size: 100})
-	run("large", "TypeScript", shape{tenants: 10_000, workers: 12, every: 10, size: 1000})
+	run("small", "Go", shape{tenants: 10_000, workers: 20, every: 30, size: 100}, withFolds)
+	run("large", "TypeScript", shape{tenants: 10_000, workers: 12, every: 10, size: 1000}, measuredFor)
 }
 
 // BenchmarkMostSteps is BenchmarkCheckpoints for nearly as many members as a group may have.
 func BenchmarkMostSteps(b *testing.B) {
 	service := spawn(b, defaultTimeout)
 	s := shape{tenants: 99_990, workers: 110, every: 30, size: 100}
-	measureSteps(b, service, stepOn(b, service, s, stepWorker(b, "Go")))
+	measureSteps(b, service, stepOn(b, service, s, stepWorker(b, "Go")), withFolds)
 }
 
-func measureSteps(b *testing.B, service process, f *steppers) {
+func measureSteps(b *testing.B, service process, f *steppers, length time.Duration) {
 	b.Helper()
 	f.p99(&f.late)
-	before, cpu, written := f.spent(), service.cpuSeconds(b), service.io(b).WriteBytes
-	time.Sleep(measuredFor)
+	before, cpu, written := f.spent(), service.cpuSeconds(b), service.io(b).WChar
+	time.Sleep(length)
 	after := f.spent()
-	b.ReportMetric((service.cpuSeconds(b)-cpu)/measuredFor.Seconds(), "cores")
-	b.ReportMetric(float64(service.io(b).WriteBytes-written)/1e9/measuredFor.Hours(), "GB/h")
-	b.ReportMetric((after.cpu-before.cpu)/measuredFor.Seconds()/float64(f.workers), "cores/worker")
-	b.ReportMetric((after.steps-before.steps)/measuredFor.Seconds(), "steps/s")
+	b.ReportMetric((service.cpuSeconds(b)-cpu)/length.Seconds(), "cores")
+	toDisk := float64(service.io(b).WChar-written) - (after.received - before.received)
+	b.ReportMetric(toDisk/1e9/length.Hours(), "GB/h")
+	b.ReportMetric(toDisk/(after.steps-before.steps), "B-written/step")
+	b.ReportMetric((after.cpu-before.cpu)/length.Seconds()/float64(f.workers), "cores/worker")
+	b.ReportMetric((after.steps-before.steps)/length.Seconds(), "steps/s")
 	if wire := (after.wire - before.wire) / (after.steps - before.steps); wire > float64(f.size) {
 		b.ReportMetric(wire, "B/step")
 	}
@@ -67,17 +64,7 @@ func reportStrain(b *testing.B, service process) {
 	b.Helper()
 	b.ReportMetric(0, "ns/op")
 	b.ReportMetric(service.mebibytes(b, "VmHWM"), "MiB-peak")
-	request, err := http.NewRequestWithContext(b.Context(), http.MethodGet, "http://"+service.address+"/metrics",
-		http.NoBody)
-	require.NoError(b, err)
-	answer, err := http.DefaultClient.Do(request)
-	require.NoError(b, err)
-	text, err := io.ReadAll(answer.Body)
-	require.NoError(b, errors.Join(err, answer.Body.Close()))
-	found := regexp.MustCompile(`coordsvc_events_total\{.*type="peer.stale".*\} (\d+)`).FindSubmatch(text)
-	require.NotNil(b, found)
-	stale, _ := strconv.ParseFloat(string(found[1]), 64)
-	b.ReportMetric(stale, "false-crashes")
+	b.ReportMetric(float64(service.metric(b, `coordsvc_events_total\{.*"peer.stale"`)), "false-crashes")
 }
 
 // BenchmarkRolloutOfSteps replaces the workers of 30,000 stepping tenants, a quarter at a time, without a memory limit.

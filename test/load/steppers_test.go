@@ -142,7 +142,7 @@ func (f *steppers) note(line string) {
 
 // spent is what workers have done since their start. Linux counts the bytes on the wire only for read and write, which
 // Python does not use.
-type spent struct{ steps, cpu, wire float64 }
+type spent struct{ steps, cpu, wire, received float64 }
 
 func (f *steppers) spent() spent {
 	f.mu.Lock()
@@ -152,6 +152,7 @@ func (f *steppers) spent() spent {
 		moved := p.io(f.b)
 		all.cpu += p.cpuSeconds(f.b)
 		all.wire += float64(moved.RChar + moved.WChar)
+		all.received += float64(moved.RChar)
 	}
 	return all
 }

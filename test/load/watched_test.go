@@ -98,7 +98,7 @@ func BenchmarkReplacements(b *testing.B) {
 	})
 }
 
-// BenchmarkIdleJobs has each job of one group report a run.
+// BenchmarkIdleJobs has each job of one group report a run, and then runs one more job again and again.
 func BenchmarkIdleJobs(b *testing.B) {
 	atATenthToo(b, 10_000, func(b *testing.B, n int) {
 		b.Helper()
@@ -111,6 +111,44 @@ func BenchmarkIdleJobs(b *testing.B) {
 		s.timeCommand(b, "show", "workload", "show", "g")
 		s.timePage(b, "page", "/groups/g")
 		b.ReportMetric(s.coresDuring(b, 5*time.Second), "cores-at-rest")
+		const runs = 100
+		cpu, written := s.cpuSeconds(b), s.io(b).WChar
+		for i := range runs {
+			run := fmt.Sprintf(`{"group":"g","instance_id":"cron","incarnation":"%d","subscriptions":["each-minute"],`+
+				`"next_run_within_seconds":120`, i)
+			post(b, s.address, "/v1/heartbeats", run+"}")
+			post(b, s.address, "/v1/shutdowns", run+`,"intent":"graceful","finished":true}`)
+		}
+		b.ReportMetric((s.cpuSeconds(b)-cpu)*1000/runs, "cpu-ms/run")
+		b.ReportMetric(float64(s.io(b).WChar-written)/1024/runs, "KiB/run")
+		s.timePage(b, "job", "/subscriptions/each-minute?group=g")
+	})
+}
+
+// BenchmarkMessages lets each worker count its messages every five seconds, in the middle of a rollout. A
+// few messages fail.
+func BenchmarkMessages(b *testing.B) {
+	atATenthToo(b, 10_000, func(b *testing.B, n int) {
+		b.Helper()
+		const rounds, every = 6, 5 * time.Second
+		s := spawn(b)
+		beat := func(round int) {
+			for version := range 2 {
+				s.postEach(b, n/2, "/v1/heartbeats", fmt.Sprintf(`{"group":"g","instance_id":"v%[1]d-%%[1]d",`+
+					`"labels":{"version":"v%[1]d"},"subscriptions":["v%[1]d-%%[1]d"],`+
+					`"messages":{"succeeded":%d,"failed":%d}}`, version, 100*round, round))
+			}
+		}
+		beat(0)
+		cpu := s.cpuSeconds(b)
+		for round, ticks := 1, time.Tick(every); round <= rounds; round++ {
+			beat(round)
+			<-ticks
+		}
+		b.ReportMetric((s.cpuSeconds(b)-cpu)/(rounds*every).Seconds(), "cores")
+		b.ReportMetric(s.coresDuring(b, every), "cores-between")
+		s.timePage(b, "page", "/groups/g")
+		s.timeCommand(b, "show", "workload", "show", "g")
 	})
 }
 

@@ -53,4 +53,3 @@ func pipeAt(pid, descriptor int) string {
 	}
 	return target
 }
-

@@ -23,7 +23,6 @@ func crashed(t *testing.T, s *Store) (dir string) {
 	return dir
 }
 
-
 func TestAppend_FoldsKeepTheLogShort(t *testing.T) {
 	t.Parallel()
 	s := open(t, t.TempDir())

@@ -221,7 +221,6 @@ func (s *Store) Append(_ context.Context, session string, e ledger.Entry) (err e
 	return classify(err)
 }
 
-
 // classify marks an error of the file system, such as a full disk, as temporary.
 func classify(err error) error {
 	if err == nil || errors.Is(err, ledger.ErrCorrupt) || errors.Is(err, ledger.ErrDeposed) {

@@ -1,3 +1,4 @@
-// Package versus gives a hundred names to ten worker processes, by coordsvc and by the consumer groups of a real Kafka.
-// `make bench-versus` prints how long names stand still when a worker ends, and how often they move in a rollout.
+// Package versus measures coordsvc beside real servers that do a part of its job. `make bench-versus` prints how long
+// names stand still when a worker ends, beside Kafka's consumer groups, and what it costs to watch workers, beside
+// etcd's leases and Consul's TTL checks.
 package versus

@@ -46,7 +46,11 @@ func BenchmarkVersus(b *testing.B) {
 	for i, c := range contestants {
 		server := broker
 		if c.protocol == placement {
-			server = startService(b, c.short)
+			var settings []string
+			if c.short {
+				settings = []string{"--heartbeat-timeout", shortSession.String()}
+			}
+			server, _ = startService(b, settings...)
 		} else {
 			prepareKafka(b, broker, c)
 		}
@@ -74,14 +78,16 @@ func BenchmarkVersus(b *testing.B) {
 	}
 }
 
-func startService(b *testing.B, short bool) (address string) {
+func startService(b *testing.B, settings ...string) (address string, pid int) {
 	b.Helper()
 	address = loopback.ReserveAddr(b)
-	args := []string{"serve", "--listen", address, "--data-dir", b.TempDir()}
-	if short {
-		args = append(args, "--heartbeat-timeout", shortSession.String())
-	}
-	service := exec.CommandContext(b.Context(), program.Current(b), args...)
+	args := append([]string{"serve", "--listen", address, "--data-dir", b.TempDir()}, settings...)
+	return address, startServer(b, address, program.Current(b), args...)
+}
+
+func startServer(b *testing.B, address, path string, args ...string) (pid int) {
+	b.Helper()
+	service := exec.CommandContext(b.Context(), path, args...)
 	require.NoError(b, service.Start())
 	b.Cleanup(func() { _ = service.Wait() }) // it is killed
 	ready, err := http.NewRequestWithContext(b.Context(), http.MethodGet, "http://"+address+"/readyz", http.NoBody)
@@ -90,7 +96,7 @@ func startService(b *testing.B, short bool) (address string) {
 		answer, err := http.DefaultClient.Do(ready)
 		return err == nil && answer.Body.Close() == nil && answer.StatusCode == http.StatusOK
 	}, time.Minute, 20*time.Millisecond)
-	return address
+	return service.Process.Pid
 }
 
 // prepareKafka creates a contestant's topic, and sets the timeouts that KIP-848 keeps on the broker.

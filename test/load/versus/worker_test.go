@@ -23,6 +23,9 @@ const (
 	kip848    = "kip-848"
 )
 
+// bare makes this binary a server instead.
+const bare = "bare"
+
 // The shortest session is the least that a broker allows by default. The heartbeat bounds how late a member learns of
 // a rebalance.
 const shortSession, shortHeartbeat = 6 * time.Second, 500 * time.Millisecond
@@ -35,6 +38,9 @@ func TestMain(m *testing.M) {
 	version := flag.String("version", "", "the worker's version")
 	short := flag.Bool("short-session", false, "use the shortest session")
 	flag.Parse()
+	if *protocol == bare {
+		serveBare(*server)
+	}
 	if *protocol == "" {
 		os.Exit(m.Run())
 	}
