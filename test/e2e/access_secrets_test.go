@@ -3,11 +3,13 @@
 package e2e
 
 import (
+	"bytes"
 	"compress/gzip"
 	"crypto/rand"
 	"encoding/base64"
 	"encoding/json"
 	"fmt"
+	"io"
 	"net/http"
 	"net/http/httptest"
 	"net/http/httputil"
@@ -18,6 +20,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/klauspost/compress/zstd"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
@@ -40,6 +43,7 @@ func writeKeys(t *testing.T, path string, keys ...string) string {
 	return path
 }
 
+// filesOf returns the content of a directory's files, and of all that is compressed in them.
 func filesOf(t *testing.T, dir string) string {
 	t.Helper()
 	paths, err := filepath.Glob(dir + "/*")
@@ -49,6 +53,15 @@ func filesOf(t *testing.T, dir string) string {
 		text, err := os.ReadFile(path)
 		require.NoError(t, err)
 		all = append(all, text...)
+		const zstdMagic = "\x28\xb5\x2f\xfd"
+		for rest, found := text, true; found; {
+			_, rest, found = bytes.Cut(rest, []byte(zstdMagic))
+			unpacker, err := zstd.NewReader(io.MultiReader(strings.NewReader(zstdMagic), bytes.NewReader(rest)),
+				zstd.WithDecoderConcurrency(1))
+			require.NoError(t, err)
+			unpacked, _ := io.ReadAll(unpacker) // it fails at whatever follows the frame
+			all = append(all, unpacked...)
+		}
 	}
 	return string(all)
 }

@@ -4,7 +4,9 @@ package versus
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"testing"
 	"time"
@@ -34,71 +36,88 @@ type watcher struct {
 	notices func(ctx context.Context, notice func(worker int))
 }
 
-// BenchmarkHeartbeats measures one server at a time, because Consul takes a whole core at the larger size.
+// BenchmarkHeartbeats runs the servers at the same time, so that they share the machine's noise. Consul runs by itself,
+// because it takes a whole core at the larger size.
 func BenchmarkHeartbeats(b *testing.B) {
 	for _, n := range []int{1000, 10_000} {
-		for _, server := range []struct {
-			name  string
-			start func(*testing.B) watcher
-		}{{"coordsvc", startCoordsvc}, {"etcd", startEtcd}, {"Consul", startConsul}, {bare, startBare}} {
-			b.Run(fmt.Sprint(server.name, "/", n), func(b *testing.B) { server.start(b).measure(b, n) })
-		}
+		b.Run(fmt.Sprint("together/", n), func(b *testing.B) {
+			measureAll(b, n, map[string]watcher{"coordsvc": startCoordsvc(b), "etcd": startEtcd(b), bare: startBare(b)})
+		})
+		b.Run(fmt.Sprint("alone/", n), func(b *testing.B) { measureAll(b, n, map[string]watcher{"Consul": startConsul(b)}) })
 	}
 }
 
-func (w watcher) measure(b *testing.B, n int) {
+func measureAll(b *testing.B, n int, servers map[string]watcher) {
 	b.Helper()
-	var registering errgroup.Group
+	var registering, measuring errgroup.Group
 	registering.SetLimit(64)
 	for i := range n {
-		registering.Go(func() error { return w.register(b.Context(), 1+i, time.Hour) })
+		for _, w := range servers {
+			registering.Go(func() error { return w.register(b.Context(), 1+i, time.Hour) })
+		}
 	}
 	require.NoError(b, registering.Wait())
-	w.beatFor(b, n, 1)
+	results := map[string]map[string]float64{}
+	for name, w := range servers {
+		byUnit := map[string]float64{"ns/op": 0}
+		results[name] = byUnit
+		measuring.Go(func() error { return w.measure(b.Context(), n, byUnit) })
+		time.Sleep(time.Second / 3) // so that their heartbeats are not sent at the same instants
+	}
+	require.NoError(b, measuring.Wait())
+	for _, name := range slices.Sorted(maps.Keys(results)) {
+		b.Run(name, func(b *testing.B) {
+			for unit, value := range results[name] {
+				b.ReportMetric(value, unit)
+			}
+		})
+	}
+}
 
+func (w watcher) measure(ctx context.Context, n int, byUnit map[string]float64) error {
 	process, err := procfs.NewProc(w.pid)
-	require.NoError(b, err)
-	before, err := process.Stat()
-	require.NoError(b, err)
+	if err != nil {
+		return err
+	}
+	if _, err := w.beatFor(ctx, n, 1); err != nil {
+		return err
+	}
 	var delays []float64
 	var noticing errgroup.Group
 	if w.notices != nil {
 		noticing.Go(func() (err error) {
-			delays, err = w.fallSilent(b.Context(), n+1)
+			delays, err = w.fallSilent(ctx, n+1)
 			return err
 		})
 	}
+	before, beforeErr := process.Stat()
 	began := time.Now()
-	beats := float64(w.beatFor(b, n, measuredRounds))
-	took := time.Since(began)
-	after, err := process.Stat()
-	require.NoError(b, err)
-	status, err := process.NewStatus()
-	require.NoError(b, err)
-	require.NoError(b, noticing.Wait())
-
-	b.ReportMetric(0, "ns/op")
-	b.ReportMetric(beats/took.Seconds(), "heartbeats/s")
-	b.ReportMetric((after.CPUTime()-before.CPUTime())*1e6/beats, "cpu-µs/heartbeat")
-	b.ReportMetric(float64(status.VmRSS)/(1<<20), "MiB")
-	b.ReportMetric(float64(status.RssAnon)/(1<<20), "MiB-anonymous")
+	beats, err := w.beatFor(ctx, n, measuredRounds)
+	byUnit["heartbeats/s"] = float64(beats) / time.Since(began).Seconds()
+	after, afterErr := process.Stat()
+	status, statusErr := process.NewStatus()
+	err = errors.Join(err, beforeErr, afterErr, statusErr, noticing.Wait())
+	byUnit["cpu-µs/heartbeat"] = (after.CPUTime() - before.CPUTime()) * 1e6 / float64(beats)
+	byUnit["MiB"] = float64(status.VmRSS) / (1 << 20)
+	byUnit["MiB-anonymous"] = float64(status.RssAnon) / (1 << 20)
 	if len(delays) > 0 {
-		b.ReportMetric(delays[len(delays)/2], "ms-notice-median")
-		b.ReportMetric(slices.Max(delays), "ms-notice-worst")
+		byUnit["ms-notice-median"] = delays[len(delays)/2]
+		byUnit["ms-notice-worst"] = slices.Max(delays)
 	}
+	return err
 }
 
 // beatFor spreads some rounds of heartbeats evenly over their time, and returns how many the server has taken in it.
-func (w watcher) beatFor(b *testing.B, n, rounds int) (sent int) {
-	b.Helper()
-	ctx, disconnect := context.WithCancel(b.Context())
+func (w watcher) beatFor(ctx context.Context, n, rounds int) (sent int, err error) {
+	ctx, disconnect := context.WithCancel(ctx)
 	defer disconnect()
 	began, counts := time.Now(), make([]int, connections)
+	end := began.Add(time.Duration(rounds) * beatEvery)
 	var beating errgroup.Group
 	for c := range connections {
 		beating.Go(func() error {
 			beat, err := w.connect(ctx)
-			for i := c; err == nil && i < n*rounds && time.Since(began) < time.Duration(rounds)*beatEvery; i += connections {
+			for i := c; err == nil && i < n*rounds && time.Now().Before(end); i += connections {
 				time.Sleep(time.Until(began.Add(time.Duration(i) * beatEvery / time.Duration(n))))
 				err = beat(1 + i%n)
 				counts[c]++
@@ -106,11 +125,11 @@ func (w watcher) beatFor(b *testing.B, n, rounds int) (sent int) {
 			return err
 		})
 	}
-	require.NoError(b, beating.Wait())
+	err = beating.Wait()
 	for _, count := range counts {
 		sent += count
 	}
-	return sent
+	return sent, err
 }
 
 // fallSilent lets further workers send one heartbeat each. It returns the milliseconds from their deadlines to the
