@@ -4,11 +4,7 @@ import (
 	"bytes"
 	"crypto/sha256"
 	"encoding/hex"
-	"errors"
 	"fmt"
-	"io/fs"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -23,12 +19,6 @@ import (
 const fileHeader = "# Who may call coordsvc. `coordsvc token new` adds to it; removing an entry revokes its token, within a second\n" +
 	"# and without a restart. The file holds only each token's SHA-256. Keep the file for the service alone (mode 0600).\n" +
 	addUpKey + ": true # a caller has the rights of each identity that it matches\n"
-
-// Append waits for another writer of the file for up to lockAttempts times lockRetryDelay, which is ten seconds.
-const (
-	lockAttempts   = 1000
-	lockRetryDelay = 10 * time.Millisecond
-)
 
 // Append adds a new token to a file, which it creates if necessary, and returns the token. The file has only its hash,
 // so the token cannot be recovered. The rest of the file stays as it is, including comments. The write is durable, and
@@ -157,91 +147,4 @@ func unquoted(text string) yaml.Node {
 		return yaml.Node{}
 	}
 	return yaml.Node{Kind: yaml.ScalarNode, Value: text}
-}
-
-// rewriteFile replaces a file's content with the result of change, atomically and durably. Concurrent callers are
-// serialised.
-func rewriteFile(path string, change func(old []byte) ([]byte, error)) (err error) {
-	// If the path is a symbolic link, keep it, and replace its target.
-	target, err := filepath.EvalSymlinks(path)
-	if errors.Is(err, fs.ErrNotExist) {
-		target = path
-	} else if err != nil {
-		return fmt.Errorf("token file: %w", err)
-	}
-	// The temporary file is the lock: only one can create it, and the rename that publishes it also releases it.
-	temporary, err := createExclusive(filepath.Join(filepath.Dir(target), "."+filepath.Base(target)+".new"))
-	if err != nil {
-		return err
-	}
-	renamed := false
-	defer func() {
-		if !renamed {
-			err = errors.Join(err, os.Remove(temporary.Name()))
-		}
-	}()
-	if err := writeTemporary(temporary, target, change); err != nil {
-		return err
-	}
-	if err := os.Rename(temporary.Name(), target); err != nil {
-		return fmt.Errorf("token file: %w", err)
-	}
-	renamed = true
-	return syncDirectory(filepath.Dir(target))
-}
-
-// writeTemporary writes the changed content into the temporary file, with the owner and the mode of the old one, and
-// closes it.
-func writeTemporary(temporary *os.File, target string, change func(old []byte) ([]byte, error)) (err error) {
-	defer func() { err = errors.Join(err, temporary.Close()) }()
-	old, info, err := readFile(target)
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return err
-	}
-	content, err := change(old)
-	if err != nil {
-		return err
-	}
-	if _, err := temporary.Write(content); err != nil {
-		return fmt.Errorf("token file: %w", err)
-	}
-	if info != nil {
-		if err := errors.Join(keepOwner(temporary, info), temporary.Chmod(info.Mode().Perm())); err != nil {
-			return fmt.Errorf("token file: keep the owner and mode of %s, without which the service may not read it: %w; do it as the file's owner",
-				target, err)
-		}
-	}
-	if err := temporary.Sync(); err != nil {
-		return fmt.Errorf("token file: %w", err)
-	}
-	return nil
-}
-
-// createExclusive creates a file. If it already exists, createExclusive waits for it to be removed.
-func createExclusive(path string) (*os.File, error) {
-	for range lockAttempts {
-		file, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
-		if err == nil {
-			return file, nil
-		}
-		if !errors.Is(err, fs.ErrExist) {
-			return nil, fmt.Errorf("token file: %w", err)
-		}
-		<-time.After(lockRetryDelay)
-	}
-	return nil, fmt.Errorf(
-		"token file: %s exists: another command is adding a token, or was killed; delete it if none runs",
-		path)
-}
-
-// syncDirectory makes a new name in a directory durable.
-func syncDirectory(path string) error {
-	dir, err := os.Open(path)
-	if err != nil {
-		return fmt.Errorf("token file: %w", err)
-	}
-	if err := errors.Join(dir.Sync(), dir.Close()); err != nil {
-		return fmt.Errorf("token file: %w", err)
-	}
-	return nil
 }

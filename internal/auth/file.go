@@ -3,6 +3,7 @@ package auth
 import (
 	"context"
 	"crypto/sha256"
+	"fmt"
 	"log/slog"
 	"os"
 	"slices"
@@ -32,6 +33,7 @@ const mtimeResolution = 2 * time.Second
 // File is a loaded token file. Run reloads it when it changes.
 type File struct {
 	options Options
+	mount   mount
 	current atomic.Pointer[state]
 
 	// Only Run uses these fields, which describe the file at its last check. seen is nil if the file could not be read.
@@ -60,7 +62,7 @@ func Open(o Options) (*File, error) {
 	if o.Logger == nil {
 		o.Logger = slog.New(slog.DiscardHandler)
 	}
-	f := &File{options: o}
+	f := &File{options: o, mount: mountOf(o.Path, mountTable)}
 	f.current.Store(&state{tokens: &Tokens{}})
 	content, tokens, err := f.load()
 	if err != nil {
@@ -112,10 +114,15 @@ func (f *File) Run(ctx context.Context) error {
 
 // poll checks the file once. It follows symbolic links, so that a new target counts as a change.
 func (f *File) poll() {
-	if info, err := os.Stat(f.options.Path); err == nil && f.unchanged(info) {
+	isReplaced := f.mount.isReplaced()
+	if info, err := os.Stat(f.options.Path); err == nil && f.unchanged(info) && !isReplaced {
 		return
 	}
 	content, tokens, err := f.load()
+	if isReplaced {
+		f.seen = nil // so that the problem ends if the file gets its name back
+		err = fmt.Errorf("%s: %w", f.options.Path, errReplaced)
+	}
 	now := f.current.Load()
 	switch {
 	case err != nil && err.Error() != now.problem:

@@ -1,6 +1,7 @@
 package auth
 
 import (
+	"bytes"
 	"crypto/sha256"
 	"crypto/subtle"
 	"encoding/hex"
@@ -61,21 +62,30 @@ func readFile(path string) ([]byte, os.FileInfo, error) {
 	if !info.Mode().IsRegular() {
 		return nil, nil, &InvalidError{path + ": is not a regular file; name the file that `coordsvc token new` wrote"}
 	}
-	file, err := os.Open(path)
-	if err != nil {
-		return nil, nil, fmt.Errorf("token file: %w", err)
+	// A read that overlaps a command's writes can mix two versions, so only two equal reads count.
+	var stored, again []byte
+	for isFirst := true; isFirst || !bytes.Equal(stored, again); isFirst = false {
+		stored = again
+		if again, err = readUpTo(path, 3*maxFileBytes); err != nil { // a change adds a copy and padding
+			return nil, nil, fmt.Errorf("token file: %w", err)
+		}
 	}
-	info, statErr := file.Stat()
-	content, readErr := io.ReadAll(io.LimitReader(file, maxFileBytes+1))
-	if err := errors.Join(statErr, readErr, file.Close()); err != nil {
-		return nil, nil, fmt.Errorf("token file: %w", err)
-	}
+	content := wholeVersion(stored)
 	if len(content) > maxFileBytes {
 		return nil, nil, &InvalidError{
 			fmt.Sprintf("%s: has more than %d bytes; is it a token file?", path, maxFileBytes),
 		}
 	}
-	return content, info, nil
+	return slices.Clip(content), info, nil
+}
+
+func readUpTo(path string, limit int64) ([]byte, error) {
+	file, err := os.Open(path)
+	if err != nil {
+		return nil, err
+	}
+	content, err := io.ReadAll(io.LimitReader(file, limit))
+	return content, errors.Join(err, file.Close())
 }
 
 func parse(path string, content []byte, info os.FileInfo) (*Tokens, error) {
