@@ -47,7 +47,9 @@ func (r *Replica) runStatusReports(ctx context.Context) {
 		named := r.leader.Load()
 		began := time.Now()
 		pause := statusEvery
-		if r.reachLeader(ctx, named) {
+		accepted, err := r.reachLeader(ctx, named)
+		r.offerLeadIfUnreachable(ctx, named, err)
+		if accepted {
 			r.contactAt.Store(&began)
 			suspected = nil
 		} else {
@@ -67,23 +69,26 @@ func (r *Replica) runStatusReports(ctx context.Context) {
 
 // reachLeader sends a status report, and reports whether a leader accepted it. named is the leader according to the
 // store, or nil.
-func (r *Replica) reachLeader(ctx context.Context, named *leader) bool {
+func (r *Replica) reachLeader(ctx context.Context, named *leader) (accepted bool, err error) {
 	if named == nil {
 		r.unreachableSince.Store(nil)
-		return r.reachLastLeader(ctx)
+		return r.reachLastLeader(ctx), nil
 	}
 	r.setFallback(nil)
-	accepted, err := r.sendStatus(ctx, named)
+	accepted, err = r.sendStatus(ctx, named)
 	if err == nil {
 		r.unreachableSince.Store(nil)
-		return accepted
+		if !accepted {
+			err = errAnotherReplica
+		}
+		return accepted, err
 	}
 	isFirst := ctx.Err() == nil && r.unreachableSince.CompareAndSwap(nil, new(time.Now()))
 	if isFirst && !r.opts.Elector.IsLeader() { // an overloaded leader can be too slow to answer its own report
 		r.log.Warn("cannot reach leader; check its --replica-url and the network, "+
 			"and that no other installation has this --cluster", "url", named.URL, "error", err)
 	}
-	return accepted
+	return false, err
 }
 
 // reachLastLeader sends a status report to the last known leader, which keeps a standby working while its store is

@@ -141,6 +141,16 @@ func (r *registry) list(now time.Time) statusReply {
 	return statusReply{Replicas: len(r.others) + 1, URLs: r.urls}
 }
 
+// lastReached returns when another replica last reported to this one, or zero.
+func (r *registry) lastReached() (at time.Time) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for _, other := range r.others {
+		at = model.Later(at, other.at)
+	}
+	return at
+}
+
 func (r *registry) knownURLs() []string {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -63,6 +63,7 @@ type Replica struct {
 	contactAt atomic.Pointer[time.Time]
 	// replicaURL caches the result of Options.URL. Only runStatusReports uses it.
 	replicaURL string
+	offers     leadOffers
 }
 
 // New returns a replica. Call Run to track the leader.
@@ -217,6 +218,8 @@ func (r *Replica) Ready() (bool, []string) {
 		return false, []string{noLeaderYet}
 	case r.isolated():
 		return false, []string{errIsolated.Error()}
+	case since != nil && time.Since(*since) > replicaTimeout && r.Leads():
+		return false, []string{"this replica leads, but does not reach itself at its --replica-url"}
 	case since != nil && time.Since(*since) > replicaTimeout:
 		return false, []string{"the leader has not been reached for " + time.Since(*since).Round(time.Second).String()}
 	case r.opts.Clustered && notAdmitted != "":

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/hashicorp/consul/api"
+	"golang.org/x/time/rate"
 
 	"github.com/coordsvc/coordsvc/internal/elector"
 )
@@ -28,6 +29,8 @@ const (
 	// syncTimeout is how long to wait for Consul's servers to learn of the check, before creating a session without it.
 	syncTimeout = 5 * time.Second
 	syncRetry   = 100 * time.Millisecond
+	// trialEvery is how often a leader whose session has no check tries whether a new one could have it.
+	trialEvery = 2 * time.Second
 )
 
 var errNotProbed = errors.New("Consul's agent has not called the check recently") //nolint:staticcheck // Consul is a name
@@ -43,6 +46,8 @@ type check struct {
 	probed atomic.Int64
 	// failure says why the check does not work. It is "" while the check works, and nil until that is known.
 	failure atomic.Pointer[string]
+	// mayBeRegistered is true after the first attempt to register. Only keepRegistered uses it.
+	mayBeRegistered bool
 }
 
 // listenForCheck opens the check's listener, and determines the address at which Consul reaches it.
@@ -110,11 +115,12 @@ func (c *check) lookUp(ctx context.Context) error {
 
 // keepRegistered registers the check, and does so again if the agent has forgotten it and stops calling.
 func (c *check) keepRegistered(ctx context.Context) {
-	retry := elector.NewBackOff()
+	retry, trials := elector.NewBackOff(), rate.Sometimes{Interval: trialEvery}
 	for ctx.Err() == nil {
 		if c.fresh() {
 			c.recordResult(nil)
 			retry.Reset()
+			trials.Do(func() { c.outdateUncheckedSession(ctx) })
 			elector.Sleep(ctx, checkInterval)
 			continue
 		}
@@ -153,6 +159,10 @@ func (c *check) ids() []string { return []string{c.id + "-1", c.id + "-2"} }
 // then never tell Consul's servers of a recovery that it has yet to report, and they would refuse sessions for a minute
 // or longer.
 func (c *check) ensureRegistered(ctx context.Context) error {
+	if !c.mayBeRegistered { // Consul logs an error for each service that it does not find
+		c.mayBeRegistered = true
+		return c.register(ctx)
+	}
 	err := c.lookUp(ctx)
 	var status api.StatusError
 	switch {
@@ -234,5 +244,29 @@ func (l *lock) sessionWithCheck(ctx context.Context) (string, error) {
 	}
 	l.options.Logger.Warn("the session has no health check, so failover after a crash waits for its TTL",
 		"session_ttl", l.options.SessionTTL, "error", err)
-	return l.createSession(ctx)
+	id, err := l.createSession(ctx)
+	if err == nil {
+		l.unchecked.Store(&id)
+	}
+	return id, err
+}
+
+// outdateUncheckedSession ends a term whose session has no check, as soon as Consul accepts a session with one. A
+// session cannot gain a check, so that takes a new election.
+func (c *check) outdateUncheckedSession(ctx context.Context) {
+	l := c.lock
+	session := l.unchecked.Load()
+	if session == nil {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, agentTimeout)
+	defer cancel()
+	trial, err := l.createSession(ctx, c.ids()...)
+	if err != nil {
+		return
+	}
+	_, _ = l.options.Client.Session().Destroy(trial, (&api.WriteOptions{}).WithContext(ctx)) // or its TTL ends it
+	if l.unchecked.CompareAndSwap(session, nil) {
+		l.outdated.Store(session)
+	}
 }

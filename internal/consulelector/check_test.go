@@ -109,6 +109,25 @@ func TestCheck_ACheckThatConsulDoesNotReachIsDoneWithout(t *testing.T) {
 	}
 }
 
+func TestCheck_ASessionWithoutTheCheckIsReplacedOnceThatWorks(t *testing.T) {
+	listen := loopback.ReserveAddr(t)
+	proxy := loopback.NewProxy(t, listen)
+	proxy.Refuse()
+	_, gained, _ := started(t, Options{
+		Client: clientOf(t), Key: keyOf(t), Identity: "a", Epoch: counter(), CheckListen: listen,
+		CheckAddress: proxy.Addr(), SessionTTL: time.Hour,
+	})
+	for _, checks := range []int{0, 2} {
+		entry, _, err := clientOf(t).Session().Info(await(t, gained).fence.Session, nil)
+		if err != nil || entry == nil || len(entry.ServiceChecks) != checks {
+			t.Fatalf("the session is %+v, %v; want %d checks", entry, err, checks)
+		}
+		if checks == 0 {
+			proxy.Restore()
+		}
+	}
+}
+
 // countRegistrations passes requests on and counts those that register a service.
 type countRegistrations struct {
 	http.RoundTripper

@@ -32,6 +32,8 @@ type lock struct {
 	check atomic.Pointer[check]
 	// renewalFailed is true from a failed renewal until the next successful read.
 	renewalFailed atomic.Bool
+	// unchecked is the newest session that had to do without the check. It becomes outdated once the check works.
+	unchecked, outdated atomic.Pointer[string]
 }
 
 // Read implements elector.Lock.
@@ -130,6 +132,10 @@ func (l *lock) acquire(ctx context.Context, session string, h elector.Holder) (b
 
 // Renew implements elector.Lock.
 func (l *lock) Renew(ctx context.Context, session string) error {
+	if outdated := l.outdated.Load(); outdated != nil && *outdated == session {
+		l.options.Logger.Info("the health check works now; electing a leader whose session has it")
+		return elector.ErrLost
+	}
 	entry, _, err := l.options.Client.Session().Renew(session, (&api.WriteOptions{}).WithContext(ctx))
 	if err != nil {
 		l.renewalFailed.Store(true)
