@@ -24,7 +24,15 @@ COPY --from=build /src/LICENSE /out/THIRD_PARTY_NOTICES /licenses/
 COPY --from=build --chown=65532:65532 /out/empty /data
 COPY --from=build --chown=65532:65532 /out/empty /tmp
 USER 65532:65532
-ENV COORDSVC_DATA_DIR=/data
+ENV COORDSVC_DATA_DIR=/data PATH=/
+VOLUME /data
+ARG VERSION=unversioned
+ARG REVISION=unknown
+LABEL org.opencontainers.image.title=coordsvc \
+      org.opencontainers.image.description="Gives each subscription one owner, and says when one does not run" \
+      org.opencontainers.image.licenses=Apache-2.0 \
+      org.opencontainers.image.version=$VERSION \
+      org.opencontainers.image.revision=$REVISION
 # Reachable only with COORDSVC_LISTEN=0.0.0.0:8080, which needs COORDSVC_AUTH_FILE or COORDSVC_INSECURE_NO_AUTH.
 EXPOSE 8080
 HEALTHCHECK --interval=10s --timeout=3s --start-period=10s CMD ["/coordsvc", "healthcheck"]

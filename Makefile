@@ -51,7 +51,7 @@ run: build ## Build and serve on http://127.0.0.1:8080, no settings needed
 
 .PHONY: demo
 demo: build ## A simulated fleet that drains, crashes and takes over; joins `make run`, or starts its own service
-	$(BIN)/coordsvc demo --join $(addprefix --listen=,$(COORDSVC_LISTEN))
+	$(BIN)/coordsvc demo --join
 
 .PHONY: cluster
 cluster: build ## Three replicas on a real Consul and RabbitMQ, with a simulated fleet unless FLEET=no
@@ -196,7 +196,7 @@ postgres-versions: # The tests of PostgreSQL on conda-forge's oldest and newest;
 	done
 
 .PHONY: compose-check
-compose-check: # Check docker-compose.yml, the balancer's configuration and the Dockerfile; the first run builds BuildKit
+compose-check: # Check docker-compose.yml, the balancer's configuration and the Dockerfile
 	scripts/install haproxy golangci-lint
 	cd $(TOOLS)/compose && "$$OLDPWD/$(BIN)/golangci-lint" run ./...
 	$(GO) -C $(TOOLS)/compose test -shuffle=on -timeout 20m ./...

@@ -5,6 +5,8 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"os"
+	"path/filepath"
 	"sync"
 	"testing"
 
@@ -196,15 +198,19 @@ func TestShutdownWaitsUntilTheDrainHasEnded(t *testing.T) {
 
 func TestHealthcheckAsksTheServiceBesideIt(t *testing.T) {
 	s := newFakeService(t, answer{status: 200, body: `{"ready":true}`}, answer{status: 200, body: `{}`},
-		answer{status: 503, body: `{}`})
+		answer{status: 200, body: `{}`}, answer{status: 503, body: `{}`})
 	listen := "COORDSVC_LISTEN=" + s.Listener.Addr().String()
 	code, _, errOut := execute(t, []string{listen}, "healthcheck")
 	assert.Equal(t, exitOK, code, errOut)
 	code, _, errOut = execute(t, nil, "healthcheck", "--url", s.URL, "--ready", "--quiet")
 	assert.Equal(t, exitOK, code, errOut)
+	config := filepath.Join(t.TempDir(), "coordsvc.yml")
+	require.NoError(t, os.WriteFile(config, []byte("listen: "+s.Listener.Addr().String()+"\nlog_levle: debug\n"), 0o600))
+	code, _, errOut = execute(t, []string{"COORDSVC_CONFIG=" + config}, "healthcheck")
+	assert.Equal(t, exitOK, code, errOut)
 	code, _, _ = execute(t, []string{listen}, "healthcheck", "--ready")
 	assert.Equal(t, exitUnreachable, code)
-	assert.Equal(t, []string{"GET /livez", "GET /readyz", "GET /readyz"}, s.asked)
+	assert.Equal(t, []string{"GET /livez", "GET /readyz", "GET /livez", "GET /readyz"}, s.asked)
 
 	assert.Equal(t, "http://127.0.0.1:8080", fromListen(":8080", false))
 	assert.Equal(t, "http://127.0.0.1:8080", fromListen("[::]:8080", false))

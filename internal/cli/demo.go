@@ -21,6 +21,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/app"
 	"github.com/coordsvc/coordsvc/internal/cli/demo"
 	"github.com/coordsvc/coordsvc/internal/cli/parse"
+	"github.com/coordsvc/coordsvc/internal/cli/settings"
 )
 
 type demoFlags struct {
@@ -31,7 +32,8 @@ type demoFlags struct {
 	timeout         time.Duration
 	seed            uint64
 	rounds          int
-	join            bool
+	join, noAuth    bool
+	allowedHosts    []string
 	build           app.Build
 }
 
@@ -49,6 +51,12 @@ webhooks, so don't point it at production.`,
 			if f.timeout < 500*time.Millisecond || f.timeout > time.Minute {
 				return usageError("--heartbeat-timeout: %s is out of range, it may be 500ms to 1m", f.timeout)
 			}
+			ofService := settings.Peek(s.environ).Options
+			if !cmd.Flags().Changed("listen") {
+				f.listen = ofService.Listen
+			}
+			f.noAuth = f.noAuth || ofService.InsecureNoAuth
+			f.allowedHosts = ofService.AllowedHosts
 			return f.run(cmd.Context(), s, cmd.Flags().Changed("heartbeat-timeout"))
 		},
 	}
@@ -59,7 +67,9 @@ webhooks, so don't point it at production.`,
 		"when joining, a file with an admin's token, instead of ["+envToken+"]")
 	cmd.Flags().StringVar(&f.receiveOn, "receive-on", "",
 		"the address of the fleet's webhook receiver, instead of a free local port")
-	cmd.Flags().StringVar(&f.listen, "listen", "127.0.0.1:8080", "address of the service that is started")
+	cmd.Flags().StringVar(&f.listen, "listen", "127.0.0.1:8080", "address of the service that is started [COORDSVC_LISTEN]")
+	cmd.Flags().BoolVar(&f.noAuth, "insecure-no-auth", false,
+		"allow a --listen that other machines can reach [COORDSVC_INSECURE_NO_AUTH]")
 	cmd.Flags().StringVar(&f.dataDir, "data-dir", "",
 		"the service's data directory, instead of a temporary one")
 	parse.DurationVar(cmd.Flags(), &f.timeout, "heartbeat-timeout", 4*time.Second,
@@ -102,6 +112,8 @@ func (f *demoFlags) serveAndDrive(ctx context.Context, s *streams) error {
 	options := app.Defaults()
 	options.Build = f.build
 	options.Listen = f.listen
+	options.InsecureNoAuth = f.noAuth
+	options.AllowedHosts = append([]string{"localhost"}, f.allowedHosts...) // an empty list would allow any name
 	options.HeartbeatTimeout = new(f.timeout)
 	options.LogLevel = slog.LevelWarn
 	options.StuckAfter = new(2 * f.timeout) // soon enough to be seen
@@ -140,7 +152,7 @@ func withService(
 		defer stopService()
 		select {
 		case address := <-listening:
-			return workers(fleetCtx, "http://"+address.String())
+			return workers(fleetCtx, fromListen(address.String(), false))
 		case <-fleetCtx.Done():
 			return nil
 		}

@@ -1,14 +1,14 @@
 package cli
 
 import (
-	"cmp"
+	"errors"
+	"fmt"
 	"net"
 	"net/http"
 	"time"
 
 	"github.com/spf13/cobra"
 
-	"github.com/coordsvc/coordsvc/internal/app"
 	"github.com/coordsvc/coordsvc/internal/cli/parse"
 	"github.com/coordsvc/coordsvc/internal/cli/settings"
 )
@@ -20,23 +20,23 @@ func healthcheckCommand(s *streams) *cobra.Command {
 		Use:   "healthcheck",
 		Short: "Check that a service is alive, for container health checks",
 		Long: `Exit with 0 if the service is alive, or with --ready if it can take traffic. Without --url, the
-command finds the service through COORDSVC_LISTEN or COORDSVC_SERVER, and uses HTTPS if
-COORDSVC_TLS_CERT_FILE is set.`,
+command finds the service's address and certificate in its variables, or in the settings file
+COORDSVC_CONFIG. If they have neither, it uses COORDSVC_SERVER. It cannot see the service's flags.`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if client.server == "" {
-				listen := s.getenv(settings.EnvPrefix + "LISTEN")
-				client.holds = s.getenv(settings.EnvPrefix + "TLS_CERT_FILE")
-				if client.holds != "" {
-					listen = cmp.Or(listen, app.Defaults().Listen)
+			if config := settings.Peek(s.environ); client.server == "" {
+				client.holds = config.Options.TLS.CertFile
+				if config.IsSet("listen") || client.holds != "" {
+					client.server = fromListen(config.Options.Listen, client.holds != "")
 				}
-				client.server = fromListen(listen, client.holds != "")
 			}
 			path := "/livez"
 			if ready {
 				path = "/readyz"
 			}
 			response, err := client.call(cmd.Context(), http.MethodGet, path, nil)
-			if err != nil {
+			if refused, is := errors.AsType[*apiError](err); is && refused.status == http.StatusBadRequest {
+				return fmt.Errorf("%w; if it uses TLS, set COORDSVC_TLS_CERT_FILE, or give a --url with https", err)
+			} else if err != nil {
 				return err
 			}
 			client.print(response)

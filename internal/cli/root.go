@@ -2,8 +2,11 @@ package cli
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
+	"io/fs"
+	"os"
 	"slices"
 	"strings"
 
@@ -29,6 +32,9 @@ func Run(ctx context.Context, p Process, more ...*cobra.Command) int {
 	err := root.ExecuteContext(ctx)
 	if err == nil {
 		return exitOK
+	}
+	if errors.Is(err, fs.ErrPermission) { // in a container, the user is not the one who typed the command
+		err = fmt.Errorf("%w (coordsvc runs as user %d and group %d)", err, os.Geteuid(), os.Getegid())
 	}
 	if text := err.Error(); text != "" {
 		s.warnf("%s", text)

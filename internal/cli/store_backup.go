@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"io"
@@ -22,8 +23,12 @@ func storeBackupCommand(s *streams) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "backup FILE", Short: "Save all data of a running service", Args: cobra.ExactArgs(1),
 		Long: `Save a consistent snapshot of a running service, with an admin's token. Keep the file private,
-because it has the webhooks' secrets unless the service encrypts them.`,
+because it has the webhooks' secrets unless the service encrypts them. If FILE is -, the backup goes
+to standard output, once it is complete.`,
 		RunE: func(cmd *cobra.Command, args []string) error {
+			if args[0] == "-" {
+				return printBackup(cmd.Context(), client)
+			}
 			b, err := saveBackup(cmd.Context(), client, args[0])
 			if err == nil {
 				client.printf("Saved %d records to %s.\n", b.Len(), args[0])
@@ -51,9 +56,26 @@ func download(ctx context.Context, client *clientFlags, r request, read func(io.
 	return c.retry(ctx, r, read)
 }
 
+// printBackup keeps the backup in memory until it is whole, because a pipe cannot be rewound for a retry.
+func printBackup(ctx context.Context, client *clientFlags) error {
+	if client.streams.terminal() != nil {
+		return usageError("standard output is a terminal; redirect it to a file, and give `docker compose exec` -T")
+	}
+	var whole bytes.Buffer
+	err := downloadBackup(ctx, client, func(body io.Reader) error {
+		whole.Reset()
+		_, err := ledger.ReadBackup(io.TeeReader(body, &whole))
+		return err
+	})
+	if err == nil {
+		_, err = whole.WriteTo(client.streams.out)
+	}
+	return err
+}
+
 func saveBackup(ctx context.Context, client *clientFlags, path string) (b *ledger.Backup, _ error) {
-	if info, err := os.Stat(path); path == "-" || err == nil && !info.Mode().IsRegular() {
-		return nil, usageError("%s is not a file; give a name such as coordsvc.backup", path)
+	if info, err := os.Stat(path); err == nil && !info.Mode().IsRegular() {
+		return nil, usageError("%s is not a file; give a name such as coordsvc.backup, or - for standard output", path)
 	}
 	file, err := os.CreateTemp(filepath.Dir(path), filepath.Base(path)+".*.partial")
 	if err != nil {

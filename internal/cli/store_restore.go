@@ -42,7 +42,8 @@ func storeRestoreCommand(s *streams) *cobra.Command {
 		},
 	}
 	flags.RegisterHidden(cmd, `Restore a backup into any store, with the same store settings and --secret-key-file as serve. Stop
-all replicas first; workers can keep running. If the command is interrupted, run it again.`)
+all replicas first; workers can keep running. If the command is interrupted, run it again. If
+FILE is -, the backup is read from standard input.`)
 	cmd.Flags().BoolVar(&restoring.Replace, "replace", false, "delete what the store holds for this cluster")
 	cmd.Flags().BoolVar(&restoring.SkipEncrypted, "skip-encrypted", false,
 		"if the key is lost, restore everything that is not encrypted")
@@ -69,6 +70,9 @@ func printSourceAndTarget(s *streams, b *ledger.Backup, o *app.Options) {
 }
 
 func openBackup(path string) (*ledger.Backup, error) {
+	if path == "-" {
+		return ledger.ReadBackup(os.Stdin)
+	}
 	file, err := os.Open(path)
 	if err != nil {
 		return nil, errors.Unwrap(err) // the caller names the file

@@ -50,7 +50,7 @@ func tokenNewCommand(s *streams) *cobra.Command {
 		groups, patterns, instances     []string
 	)
 	cmd := &cobra.Command{
-		Use:   "new",
+		Use: "new", Aliases: []string{"add"},
 		Short: "Add a token to the token file, and print it once",
 		Long: `Add a token to the token file, and print it. The file keeps only a hash, so the token cannot be
 shown again.

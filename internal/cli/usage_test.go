@@ -37,7 +37,7 @@ func TestExitCode_WrongUsageHasItsExitCode(t *testing.T) {
 		{"status", "-o", "yaml"},
 		{"status", "--server", ","},
 		{"events", "--since", "yesterday"},
-		{"store", "backup", "-"},
+		{"store", "backup", "/"},
 		{"worker-check", "--story", "none", "--", "true"},
 		{"worker-check", "--parallel", "-1", "--", "true"},
 	} {

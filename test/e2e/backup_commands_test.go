@@ -3,9 +3,12 @@
 package e2e
 
 import (
+	"io"
 	"net/http"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -34,6 +37,29 @@ func TestARestoreChangesNothingIfTheFileIsCutOrTheStoreIsInUse(t *testing.T) {
 	require.NoError(t, os.Truncate(file, info.Size()-1))
 	refused("cut short", "--replace")
 	serve(t, dir).get(defaultWorkload)
+}
+
+func TestABackupPassesThroughAPipe(t *testing.T) {
+	t.Parallel()
+	s, dir := serve(t, t.TempDir()), t.TempDir()
+	s.call(http.StatusOK, http.MethodPut, defaultWorkload, object{"subscriptions": []string{"kept"}})
+	backup := operate(t, s.url, "store", "backup", "-")
+	require.Zero(t, backup.code, backup.err)
+	restore := command(t.Context(), "store", "restore", "-", "--data-dir", dir)
+	restore.Stdin = strings.NewReader(backup.out)
+	out, err := restore.CombinedOutput()
+	require.NoError(t, err, "%s", out)
+	assert.Equal(t, []any{"kept"}, serve(t, dir).get(defaultWorkload)["subscriptions"])
+
+	whole := s.fetch("/v1/backup", nil).text
+	cut := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		_, _ = io.WriteString(w, whole[:len(whole)-1])
+	}))
+	defer cut.Close()
+	backup = operate(t, cut.URL, "store", "backup", "-", "--retries", "0")
+	assert.NotZero(t, backup.code)
+	assert.Contains(t, backup.err, "cut short")
+	assert.Empty(t, backup.out)
 }
 
 func TestARestoreNamesSourceAndTargetAndWorksWithoutALostKey(t *testing.T) {
@@ -71,10 +97,10 @@ func TestStoreCheckReadsARunningOrAStoppedStore(t *testing.T) {
 	s.post(http.StatusCreated, "/v1/webhooks", object{"url": "http://127.0.0.1:1/", "format": "slack"})
 	last := program.Baseline().Commit()
 	fits := last + " can run this store."
-	assert.Equal(t, fits, s.prints("store", "check", "--for", last[:7]))
+	assert.Regexp(t, "Don't, .* `coordsvc store fold` .* "+fits+"$", s.prints("store", "check", "--for", last[:7]))
 	s.terminate()
 	got := operate(t, "", "store", "check", "--for", last, "--data-dir", dir, "--secret-key-file", key)
-	assert.Equal(t, fits+"\n", got.out, got.err)
+	assert.Contains(t, got.out, "\n"+fits+"\n", got.err)
 
 	got = operate(t, "", "store", "check", "--for", program.Baseline().Previous().Commit())
 	assert.Equal(t, 2, got.code)

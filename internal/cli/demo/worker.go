@@ -129,7 +129,9 @@ func (w *worker) drain(ctx context.Context, intent string, d time.Duration, stuc
 }
 
 // incarnation returns the id of the current process. The caller must hold the lock.
-func (w *worker) incarnation() string { return fmt.Sprintf("%s.%d", w.id, w.starts) }
+func (w *worker) incarnation() string {
+	return fmt.Sprintf("%x.%d", w.fleet.start.UnixMilli(), w.starts)
+}
 
 // run sends heartbeats until the context is cancelled.
 func (w *worker) run(ctx context.Context) {

@@ -36,6 +36,10 @@ func (f *Flags) Load() (Config, error) {
 	return l.load()
 }
 
+// Peek returns the settings in the variables and in their settings file, for a command that needs only a few. It leaves
+// out those that are wrong.
+func Peek(environ []string) Config { return (&loader{all: settings(), environ: environ}).merge() }
+
 // Register adds the flags to a command, and lists them in its help after intro.
 func (f *Flags) Register(cmd *cobra.Command, intro string) {
 	add := func(name, usage, byDefault string, isSwitch bool) {

@@ -22,6 +22,12 @@ type Config struct {
 	origins  map[string]rawValue // by the setting's name; absent: default
 }
 
+// IsSet reports whether a flag, a variable or the file has a setting.
+func (c *Config) IsSet(name string) bool {
+	_, found := c.origins[name]
+	return found
+}
+
 // InvalidError lists all errors in a configuration, so that the operator can fix them at once.
 type InvalidError struct{ faults []string }
 
@@ -39,7 +45,7 @@ type loader struct {
 	faults, warnings []string
 }
 
-func (l *loader) load() (Config, error) {
+func (l *loader) merge() Config {
 	result := Config{Options: app.Defaults(), origins: map[string]rawValue{}}
 	env := l.environment()
 	path, named := l.flags["config"]
@@ -60,6 +66,11 @@ func (l *loader) load() (Config, error) {
 		result.Options.TLS.CAFile = ""
 		delete(result.origins, "tls-ca-file")
 	}
+	return result
+}
+
+func (l *loader) load() (Config, error) {
+	result := l.merge()
 	if invalid, is := errors.AsType[*app.InvalidOptionsError](result.Options.Validate()); is && !l.unvalidated {
 		l.faults = append(l.faults, explain(invalid.Errors, result.origins)...)
 	}
