@@ -2,6 +2,7 @@
 #
 #   docker compose up --build --wait            the dashboard is at http://127.0.0.1:8080/
 #   docker compose --profile demo up --build    with a simulated fleet
+#   docker compose down --remove-orphans        stops it; after a fleet, also give --profile demo
 #
 # deploy/compose/postgres.yml puts PostgreSQL in the place of Consul.
 #
@@ -55,6 +56,7 @@ services:
       context: .
       args:
         VERSION: ${VERSION:-unversioned}
+        REVISION: ${REVISION:-unknown}
     environment:
       <<: *settings
       COORDSVC_IDENTITY: coordsvc-1
@@ -81,18 +83,17 @@ services:
 
   balancer:
     <<: *hardened
-    image: haproxy:3.0.21-alpine
+    image: haproxy:3.4.11-alpine
     user: "99:99"
     ports: ["127.0.0.1:8080:8080"]
     volumes: ["./deploy/haproxy.cfg:/usr/local/etc/haproxy/haproxy.cfg:ro"]
-    depends_on:
-      coordsvc-1: { condition: service_healthy }
-      coordsvc-2: { condition: service_healthy }
-      coordsvc-3: { condition: service_healthy }
+    # It waits for no replica, because the workers' timeouts run from the moment that one leads.
     healthcheck:
-      test: ["CMD", "wget", "-q", "-O", "/dev/null", "http://127.0.0.1:8080/readyz"]
+      # Compose passes Docker's proxy into each container, and this wget ignores no_proxy.
+      test: ["CMD", "wget", "-q", "-Y", "off", "-O", "/dev/null", "http://127.0.0.1:8080/readyz"]
       interval: 5s
       timeout: 3s
+      start_period: 2m
       retries: 3
 
   consul:
@@ -120,7 +121,7 @@ services:
     volumes: ["consul:/consul/data"]
     tmpfs: [/tmp]
     healthcheck:
-      test: ["CMD-SHELL", "wget -q -O - http://127.0.0.1:8500/v1/status/leader | grep -q :8300"]
+      test: ["CMD-SHELL", "wget -q -Y off -O - http://127.0.0.1:8500/v1/status/leader | grep -q :8300"]
       interval: 2s
       timeout: 2s
       start_period: 20s
@@ -131,7 +132,7 @@ services:
     # 4.2 is the last series that opens a volume of 3.13. If you have such a volume, run
     #   docker compose exec rabbitmq rabbitmqctl enable_feature_flag all
     # in the old container, and then `docker compose up --build --wait`. RabbitMQ cannot go back to 3.13 afterwards.
-    image: rabbitmq:4.2.8-alpine
+    image: rabbitmq:4.2.9-alpine
     hostname: rabbitmq # the node's name, under which its data lies
     user: "100:101"
     # For workers on this machine. Its own RabbitMQ may have 5672.
@@ -155,6 +156,8 @@ services:
     image: coordsvc:local
     pull_policy: never
     profiles: [demo]
+    environment:
+      NO_PROXY: "*"
     user: "65532:65532"
     command: [demo, --server, "http://coordsvc-1:8080,http://coordsvc-2:8080,http://coordsvc-3:8080", --heartbeat-timeout, "${HEARTBEAT_TIMEOUT:-15s}", --receive-on, "demo:9099"]
     depends_on:

@@ -46,6 +46,7 @@ nav:
   - Run it:
       - docs/run/install.md
       - docs/run/systemd.md
+      - docs/run/compose.md
       - docs/run/kubernetes.md
       - docs/run/production.md
       - docs/run/access.md

@@ -18,7 +18,11 @@ updates:
     schedule: {interval: monthly}
     groups: {all: {patterns: ["*"]}}
   - package-ecosystem: docker
-    directories: [/]
+    directories: [/, /deploy/examples/compose]
+    schedule: {interval: monthly}
+    groups: {all: {patterns: ["*"]}}
+  - package-ecosystem: docker-compose
+    directories: [/, /deploy/compose]
     schedule: {interval: monthly}
     groups: {all: {patterns: ["*"]}}
   - package-ecosystem: github-actions

@@ -27,7 +27,8 @@ services:
   consul: !reset null
 
   postgres:
-    image: postgres:17.6-alpine
+    # PostgreSQL 18 does not open a volume of 17.
+    image: postgres:17.12-alpine
     user: "70:70"
     restart: unless-stopped
     read_only: true

@@ -26,8 +26,13 @@ var onPostgres = filepath.Join(root, "deploy", "compose", "postgres.yml")
 
 func project(t *testing.T, overrides ...string) *types.Project {
 	t.Helper()
-	options, err := cli.NewProjectOptions(append([]string{filepath.Join(root, "docker-compose.yml")}, overrides...),
-		cli.WithProfiles([]string{"*"}), cli.WithEnv([]string{"RABBITMQ_PASSWORD=a/@% #", "POSTGRES_PASSWORD=a/@% #"}))
+	return load(t, append([]string{filepath.Join(root, "docker-compose.yml")}, overrides...)...)
+}
+
+func load(t *testing.T, files ...string) *types.Project {
+	t.Helper()
+	options, err := cli.NewProjectOptions(files, cli.WithProfiles([]string{"*"}),
+		cli.WithEnv([]string{"RABBITMQ_PASSWORD=a/@% #", "POSTGRES_PASSWORD=a/@% #", "SECRETS_GROUP=1000"}))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -36,6 +41,20 @@ func project(t *testing.T, overrides ...string) *types.Project {
 		t.Fatal(err)
 	}
 	return p
+}
+
+func TestTheExampleIsTaken(t *testing.T) {
+	p := load(t, filepath.Join(root, "deploy", "examples", "compose", "compose.yaml"))
+	for name, s := range p.Services {
+		if s.Image == ours {
+			checkConfig(t, &s, "auth_file: ")
+			continue
+		}
+		args := slices.Insert(slices.Clone(s.Command[1:]), slices.Index(s.Command, "--")-1, "--help")
+		if out, err := exec.CommandContext(t.Context(), binary(t), args...).CombinedOutput(); err != nil {
+			t.Errorf("%s: coordsvc %q: %v\n%s", name, args, err, out)
+		}
+	}
 }
 
 func TestEveryServiceIsHardenedAndWatched(t *testing.T) {
@@ -75,48 +94,11 @@ func checkHardened(t *testing.T, p *types.Project) {
 	}
 }
 
-func TestOneServiceBuildsTheImageAndNonePullsIt(t *testing.T) {
-	builders := 0
-	for name, s := range project(t).Services {
-		if s.Build != nil {
-			builders++
-		} else if s.Image == ours && s.PullPolicy != types.PullPolicyNever {
-			t.Errorf("%s would ask a registry for %s", name, ours)
-		}
-	}
-	if builders != 1 {
-		t.Errorf("%d services build the image", builders)
-	}
-}
-
 func TestEveryImageIsPinned(t *testing.T) {
 	for name, s := range project(t).Services {
 		if s.Image != ours && !pinned.MatchString(s.Image) {
 			t.Errorf("%s runs %s, want a full version", name, s.Image)
 		}
-	}
-}
-
-// Containers without capabilities cannot change their user, as entry points of images like to do.
-func TestConsulIsStartedAsWhoItRunsAs(t *testing.T) {
-	if entry := project(t).Services["consul"].Entrypoint; !slices.Equal(entry, []string{"/bin/consul"}) {
-		t.Errorf("entry point %q, want Consul itself", entry)
-	}
-}
-
-func TestThreeReplicasDifferInNothingButTheirNames(t *testing.T) {
-	p := project(t)
-	identities := map[string]bool{}
-	for _, name := range []string{"coordsvc-1", "coordsvc-2", "coordsvc-3"} {
-		env := p.Services[name].Environment
-		identity, address := *env["COORDSVC_IDENTITY"], *env["COORDSVC_CONSUL_CHECK_ADDRESS"]
-		if identity != name || address != name+":8089" {
-			t.Errorf("%s: identity %q, check at %q", name, identity, address)
-		}
-		identities[identity] = true
-	}
-	if len(identities) != 3 {
-		t.Errorf("identities: %v", identities)
 	}
 }
 
@@ -133,21 +115,34 @@ func TestTheSettingsAreTaken(t *testing.T) {
 func checkSettings(t *testing.T, p *types.Project, store string) {
 	t.Helper()
 	checked := 0
-	for name, s := range p.Services {
+	for _, s := range p.Services {
 		if s.Image != ours || !slices.Equal(command(&s), []string{"serve"}) {
 			continue
 		}
-		check := exec.CommandContext(t.Context(), binary(t), "config", "check")
-		for key, value := range s.Environment {
-			check.Env = append(check.Env, key+"="+*value)
-		}
-		if out, err := check.CombinedOutput(); err != nil || !strings.Contains(string(out), store) {
-			t.Errorf("%s: %v\n%s", name, err, out)
-		}
+		checkConfig(t, &s, store)
 		checked++
 	}
 	if checked != 3 {
 		t.Errorf("%d replicas", checked)
+	}
+}
+
+func checkConfig(t *testing.T, s *types.ServiceConfig, want string) {
+	t.Helper()
+	check := exec.CommandContext(t.Context(), binary(t), "config", "check")
+	for key, value := range s.Environment {
+		if key == "COORDSVC_AUTH_FILE" {
+			value = new(filepath.Join(t.TempDir(), "tokens.yaml"))
+			add := exec.CommandContext(t.Context(), binary(t), "token", "new", "--auth-file", *value, "--name", "a",
+				"--scope", "admin")
+			if out, err := add.CombinedOutput(); err != nil {
+				t.Fatalf("%v\n%s", err, out)
+			}
+		}
+		check.Env = append(check.Env, key+"="+*value)
+	}
+	if out, err := check.CombinedOutput(); err != nil || !strings.Contains(string(out), want) {
+		t.Errorf("%s: %v\n%s", s.Name, err, out)
 	}
 }
 

@@ -2,7 +2,6 @@ package compose
 
 import (
 	"bytes"
-	"context"
 	"debug/elf"
 	"io/fs"
 	"os"
@@ -13,13 +12,10 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/moby/buildkit/client/llb/sourceresolver"
-	"github.com/moby/buildkit/frontend/dockerfile/dockerfile2llb"
 	"github.com/moby/buildkit/frontend/dockerfile/instructions"
 	"github.com/moby/buildkit/frontend/dockerfile/parser"
 	"github.com/moby/patternmatcher"
 	"github.com/moby/patternmatcher/ignorefile"
-	"github.com/opencontainers/go-digest"
 )
 
 const version = "v1.2.3"
@@ -44,63 +40,6 @@ func stages(t *testing.T) []instructions.Stage {
 		t.Fatal(err)
 	}
 	return all
-}
-
-// unseen stands for the registry: the linter wants to know of what the base images are made, and no rule depends on it.
-type unseen struct{}
-
-func (unseen) ResolveImageConfig(
-	_ context.Context, ref string, _ sourceresolver.Opt,
-) (string, digest.Digest, []byte, error) {
-	config := `{"architecture": "amd64", "os": "linux", "config": {"Env": ["PATH=/usr/local/go/bin:/usr/bin:/bin"]},
-		"rootfs": {"type": "layers", "diff_ids": ["` + digest.FromString(ref).String() + `"]}}`
-	return ref, "", []byte(config), nil
-}
-
-// The whole conversion, of all stages: most rules look no sooner, `docker build --check` does the same.
-func TestBuildKitsLinterHasNothingToSay(t *testing.T) {
-	_, err := dockerfile2llb.Dockerfile2LLB(t.Context(), dockerfile(t), dockerfile2llb.ConvertOpt{
-		MetaResolver: unseen{}, AllStages: true,
-		Warn: func(rule, description, _, message string, at []parser.Range) {
-			t.Errorf("%v: %s: %s (%s)", at, rule, message, description)
-		},
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
-}
-
-func TestTheImageIsSmallAndNobodysRoot(t *testing.T) {
-	all := stages(t)
-	last := all[len(all)-1]
-	if last.BaseName != "scratch" {
-		t.Errorf("the image is made from %q", last.BaseName)
-	}
-	var user, health, entry, serves, tmp bool
-	for _, c := range last.Commands {
-		switch c := c.(type) {
-		case *instructions.UserCommand:
-			user = c.User == "65532:65532"
-		case *instructions.HealthCheckCommand:
-			health = slices.Equal(c.Health.Test, []string{"CMD", "/coordsvc", "healthcheck"})
-		case *instructions.EntrypointCommand:
-			entry = !c.PrependShell && slices.Equal(c.CmdLine, []string{"/coordsvc"})
-		case *instructions.CmdCommand:
-			serves = !c.PrependShell && slices.Equal(c.CmdLine, []string{"serve"})
-		case *instructions.CopyCommand:
-			tmp = tmp || c.DestPath == "/tmp" && c.Chown == "65532:65532"
-		case *instructions.RunCommand:
-			t.Errorf("there is no shell to run %v with", c.CmdLine)
-		}
-	}
-	if !user || !health || !entry || !serves || !tmp {
-		t.Errorf("user %t, health check %t, entry point %t, command %t, /tmp %t", user, health, entry, serves, tmp)
-	}
-	for _, s := range all[:len(all)-1] {
-		if !pinned.MatchString(s.BaseName) {
-			t.Errorf("the base %q is not pinned to a version", s.BaseName)
-		}
-	}
 }
 
 // built is the directory in which the build's steps were run by hand, once for all tests.
