@@ -126,8 +126,12 @@ func (f *File) poll() {
 	now := f.current.Load()
 	switch {
 	case err != nil && err.Error() != now.problem:
-		f.options.Logger.Error("token file is invalid; keeping the last valid version", "path", f.options.Path,
-			"error", err)
+		if isReplaced {
+			f.options.Logger.Error("token file was replaced; keeping the last version", "error", err)
+		} else {
+			f.options.Logger.Error("token file is invalid; keeping the last valid version", "path", f.options.Path,
+				"error", err)
+		}
 		f.current.Store(&state{tokens: now.tokens, problem: err.Error(), since: f.options.Now()})
 	case err != nil:
 		// The error has already been logged.

@@ -9,7 +9,7 @@ import (
 )
 
 var errReplaced = errors.New("it is mounted by itself, and was replaced or removed outside the container, as many " +
-	"editors do, so the service can no longer see it; restart the container, and mount the file's directory if you edit it")
+	"editors do, so the service can no longer see it, and revoked tokens still work; restart the container")
 
 // mount watches a file that is mounted by itself. Such a mount follows the file and not its name, so it keeps showing
 // the old one after an editor has saved a new one.

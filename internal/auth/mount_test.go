@@ -2,6 +2,7 @@ package auth
 
 import (
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -38,7 +39,7 @@ func TestPoll_SaysIfAMountedFileWasReplaced(t *testing.T) {
 		assert.True(t, knows(f, token), c.what)
 		if c.replaced {
 			assert.Contains(t, f.Problem(), "can no longer see it", c.what)
-			assert.Equal(t, []string{inForce, broken}, log.take(t), c.what)
+			assert.Equal(t, 1, strings.Count(log.String(), "token file was replaced"), c.what)
 		} else {
 			assert.Empty(t, f.Problem(), c.what)
 		}

@@ -20,7 +20,7 @@ import (
 //	append a copy of the new version  old, and a part of the next row           old
 //	(once that is complete)           old, mark, padding, mark, new, mark, sum  new
 //	overwrite the beginning           anything, mark, new, mark, sum            new
-//	cut off the rest                  new                                       new
+//	cut off the rest                  the new version alone                     new
 
 // changeMark is no valid YAML, so a version of coordsvc that does not know it keeps the tokens that it has.
 const changeMark = "\x01 an unfinished change by `coordsvc token`, whose next change finishes it\n"

@@ -205,9 +205,11 @@ func TestHealthcheckAsksTheServiceBesideIt(t *testing.T) {
 	code, _, errOut = execute(t, nil, "healthcheck", "--url", s.URL, "--ready", "--quiet")
 	assert.Equal(t, exitOK, code, errOut)
 	config := filepath.Join(t.TempDir(), "coordsvc.yml")
-	require.NoError(t, os.WriteFile(config, []byte("listen: "+s.Listener.Addr().String()+"\nlog_levle: debug\n"), 0o600))
+	text := "listen: " + s.Listener.Addr().String() + "\nlog_levle: debug\n"
+	require.NoError(t, os.WriteFile(config, []byte(text), 0o600))
 	code, _, errOut = execute(t, []string{"COORDSVC_CONFIG=" + config}, "healthcheck")
 	assert.Equal(t, exitOK, code, errOut)
+	assert.Contains(t, errOut, "log_levle")
 	code, _, _ = execute(t, []string{listen}, "healthcheck", "--ready")
 	assert.Equal(t, exitUnreachable, code)
 	assert.Equal(t, []string{"GET /livez", "GET /readyz", "GET /livez", "GET /readyz"}, s.asked)

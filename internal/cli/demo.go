@@ -67,7 +67,8 @@ webhooks, so don't point it at production.`,
 		"when joining, a file with an admin's token, instead of ["+envToken+"]")
 	cmd.Flags().StringVar(&f.receiveOn, "receive-on", "",
 		"the address of the fleet's webhook receiver, instead of a free local port")
-	cmd.Flags().StringVar(&f.listen, "listen", "127.0.0.1:8080", "address of the service that is started [COORDSVC_LISTEN]")
+	cmd.Flags().StringVar(&f.listen, "listen", "127.0.0.1:8080",
+		"address of the service that is started [COORDSVC_LISTEN]")
 	cmd.Flags().BoolVar(&f.noAuth, "insecure-no-auth", false,
 		"allow a --listen that other machines can reach [COORDSVC_INSECURE_NO_AUTH]")
 	cmd.Flags().StringVar(&f.dataDir, "data-dir", "",

@@ -24,6 +24,9 @@ command finds the service's address and certificate in its variables, or in the 
 COORDSVC_CONFIG. If they have neither, it uses COORDSVC_SERVER. It cannot see the service's flags.`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if config := settings.Peek(s.environ); client.server == "" {
+				for _, warning := range config.Warnings {
+					s.warnf("%s", warning)
+				}
 				client.holds = config.Options.TLS.CertFile
 				if config.IsSet("listen") || client.holds != "" {
 					client.server = fromListen(config.Options.Listen, client.holds != "")

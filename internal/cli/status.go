@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -50,13 +51,18 @@ open alarm) or down (it is degraded, and nothing runs).`,
 	})
 }
 
+// nounOfPart returns a singular for a part of the service.
+func nounOfPart(name string) string {
+	return cmp.Or(map[string]string{"tokens": "token file", "keys": "key file"}[name], name)
+}
+
 // checkStatus returns an error if the service or a wanted group needs attention. A wanted group that does not exist is
 // an error too, because it may have lost all its workers.
 func checkStatus(sum *rest.Summary, wanted []string) error {
 	var findings []string
 	for _, part := range sum.Parts {
 		if !part.Ready {
-			findings = append(findings, "the "+part.Name+" is unavailable")
+			findings = append(findings, "the "+nounOfPart(part.Name)+" is unavailable")
 		}
 		if isTrue(part.LosesData) {
 			findings = append(findings, "the "+part.Name+" would lose data in a restart")

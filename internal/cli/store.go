@@ -46,8 +46,7 @@ func storeFoldCommand(s *streams) *cobra.Command {
 			if err := app.FoldStore(cmd.Context(), config.Options); err != nil {
 				return err
 			}
-			s.printf("The log in %s is folded. Before a rollback to %s, also run `coordsvc store check`.\n",
-				printable(config.Options.DataDir), app.LastRelease())
+			s.printf("The log in %s is folded.\n", printable(config.Options.DataDir))
 			return nil
 		},
 	}

@@ -36,11 +36,11 @@ serve's store settings instead.`,
 				return usageError("--for: %q is not the last release; this version can be rolled back only to %s",
 					commit, app.LastRelease())
 			}
-			lacks, store, err := findLacks(cmd.Context(), client, stopped)
+			lacks, mayNeedFold, err := findLacks(cmd.Context(), client, stopped)
 			if err != nil {
 				return err
 			}
-			if store == app.StoreEmbedded {
+			if mayNeedFold {
 				client.printf(foldAdvice, app.LastRelease())
 			}
 			return printLacks(client, lacks)
@@ -61,17 +61,17 @@ func isLastRelease(commit string) bool {
 	return strings.HasPrefix(commit, app.LastRelease()) || commit == app.LastRelease()[:shortest]
 }
 
-// findLacks also returns the name of the store.
+// findLacks also reports whether a service runs on the embedded store. Reading a stopped one folds its log.
 func findLacks(
 	ctx context.Context, client *clientFlags, stopped *settings.Flags,
-) (lacks []app.UnsupportedFeature, store string, err error) {
+) (lacks []app.UnsupportedFeature, mayNeedFold bool, err error) {
 	if stopped.AnyGiven() && client.server == "" {
 		config, err := client.streams.load(stopped)
 		if err != nil {
-			return nil, "", err
+			return nil, false, err
 		}
 		lacks, err = app.CheckStore(ctx, config.Options)
-		return lacks, config.Options.Origin().Store, err
+		return lacks, false, err
 	}
 	var b *ledger.Backup
 	err = downloadBackup(ctx, client, func(body io.Reader) (err error) {
@@ -79,10 +79,10 @@ func findLacks(
 		return err
 	})
 	if err != nil {
-		return nil, "", err
+		return nil, false, err
 	}
 	lacks, err = app.CheckBackup(ctx, b)
-	return lacks, b.Store, err
+	return lacks, b.Store == app.StoreEmbedded, err
 }
 
 func printLacks(client *clientFlags, lacks []app.UnsupportedFeature) error {

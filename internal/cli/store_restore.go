@@ -1,8 +1,10 @@
 package cli
 
 import (
+	"bufio"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 
 	"github.com/spf13/cobra"
@@ -71,7 +73,11 @@ func printSourceAndTarget(s *streams, b *ledger.Backup, o *app.Options) {
 
 func openBackup(path string) (*ledger.Backup, error) {
 	if path == "-" {
-		return ledger.ReadBackup(os.Stdin)
+		input := bufio.NewReader(os.Stdin)
+		if _, err := input.Peek(1); errors.Is(err, io.EOF) {
+			return nil, errors.New("standard input is empty; `docker run` needs -i to pass it on")
+		}
+		return ledger.ReadBackup(input)
 	}
 	file, err := os.Open(path)
 	if err != nil {

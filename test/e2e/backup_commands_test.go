@@ -100,7 +100,7 @@ func TestStoreCheckReadsARunningOrAStoppedStore(t *testing.T) {
 	assert.Regexp(t, "Don't, .* `coordsvc store fold` .* "+fits+"$", s.prints("store", "check", "--for", last[:7]))
 	s.terminate()
 	got := operate(t, "", "store", "check", "--for", last, "--data-dir", dir, "--secret-key-file", key)
-	assert.Contains(t, got.out, "\n"+fits+"\n", got.err)
+	assert.Equal(t, fits+"\n", got.out, got.err)
 
 	got = operate(t, "", "store", "check", "--for", program.Baseline().Previous().Commit())
 	assert.Equal(t, 2, got.code)

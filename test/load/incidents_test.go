@@ -76,7 +76,7 @@ func BenchmarkOutagesAtOnce(b *testing.B) {
 	})
 }
 
-// BenchmarkPastIncidents reads 400 days in which each group has had ten incidents. In full, that is as many as are kept.
+// BenchmarkPastIncidents reads 400 days in which each group has had ten incidents. In full, no more would be kept.
 func BenchmarkPastIncidents(b *testing.B) {
 	atATenthToo(b, 1000, func(b *testing.B, n int) {
 		b.Helper()
@@ -119,7 +119,8 @@ func storeWithIncidents(b *testing.B, groups int) (dir string) {
 	for i := range groups {
 		totals := &state.Reliability{Group: fmt.Sprint("g", i), Since: now.AddDate(0, 0, -400), CountedTo: now}
 		for ago := int64(incidents.DaysKept - 1); ago >= 0; ago-- {
-			totals.Days = append(totals.Days, state.Day{Date: incidents.DateOf(now) - ago, Wanted: 86_400, Down: ago % 2})
+			day := state.Day{Date: incidents.DateOf(now) - ago, Wanted: 86_400, Down: ago % 2}
+			totals.Days = append(totals.Days, day)
 		}
 		d.PutReliability(totals.Group, totals)
 	}

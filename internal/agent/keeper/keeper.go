@@ -31,7 +31,7 @@ const (
 func init() { //nolint:gochecknoinits // main runs too late
 	if len(os.Args) == 2 && os.Args[0] == processName {
 		keep()
-		os.Exit(0)
+		os.Exit(0) //nolint:forbidigo // this is the whole of a keeper's main
 	}
 }
 

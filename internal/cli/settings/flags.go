@@ -37,8 +37,13 @@ func (f *Flags) Load() (Config, error) {
 }
 
 // Peek returns the settings in the variables and in their settings file, for a command that needs only a few. It leaves
-// out those that are wrong.
-func Peek(environ []string) Config { return (&loader{all: settings(), environ: environ}).merge() }
+// out those that are wrong, and lists them in Warnings.
+func Peek(environ []string) Config {
+	l := &loader{all: settings(), environ: environ}
+	config := l.merge()
+	config.Warnings = l.faults
+	return config
+}
 
 // Register adds the flags to a command, and lists them in its help after intro.
 func (f *Flags) Register(cmd *cobra.Command, intro string) {

@@ -85,7 +85,7 @@ func OpenExisting(ctx context.Context, path string, timeout time.Duration) (Dire
 
 // InUse returns the error for a directory that another process has open.
 func InUse(path string) error {
-	return fmt.Errorf("%w: %s is open in another process; stop that one, or give this one a directory of its own",
+	return fmt.Errorf("%w: %s is open in another process; stop that one first, or use another directory",
 		ErrInUse, path)
 }
 

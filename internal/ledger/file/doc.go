@@ -15,6 +15,6 @@
 // # Reasons
 //
 // The engine is bbolt, because SQLite's queries are not needed, and a file format of our own would need new recovery
-// code. bbolt has no checksums on data pages, which is why each record carries one. It also copies a whole page for each
-// record that changes, and an entry's records rarely share a page, which is why there is a log.
+// code. bbolt has no checksums on data pages, which is why each record carries one. It also copies a whole page for
+// each record that changes, and an entry's records rarely share a page, which is why there is a log.
 package file

@@ -87,7 +87,7 @@ func startService(b *testing.B, settings ...string) (address string, pid int) {
 
 func startServer(b *testing.B, address, path string, args ...string) (pid int) {
 	b.Helper()
-	service := exec.CommandContext(b.Context(), path, args...)
+	service := exec.CommandContext(b.Context(), path, args...) //nolint:gosec // the service, or this binary
 	require.NoError(b, service.Start())
 	b.Cleanup(func() { _ = service.Wait() }) // it is killed
 	ready, err := http.NewRequestWithContext(b.Context(), http.MethodGet, "http://"+address+"/readyz", http.NoBody)
