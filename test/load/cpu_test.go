@@ -58,9 +58,10 @@ func BenchmarkHeartbeatCPUBesideTheRelease(b *testing.B) {
 
 func join(b *testing.B, server process, requests [][]byte) {
 	b.Helper()
-	_, err := crowd.Saturate(b.Context(), server.address, requests, 5*time.Second)
-	require.NoError(b, err)
-	await(b, server.address, "/v1/peers?limit=1", len(requests))
+	for server.metric(b, `coordsvc_peers\{`) < len(requests) {
+		_, err := crowd.Saturate(b.Context(), server.address, requests, 5*time.Second)
+		require.NoError(b, err)
+	}
 }
 
 // costOfEach returns two servers' seconds of processor time for a request. They take 40 short turns, which expose both

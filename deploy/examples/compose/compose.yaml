@@ -13,7 +13,6 @@ x-worker: &worker
   secrets: [worker-token]
   environment:
     COORDSVC_SERVER: http://coordsvc:8080
-    COORDSVC_TOKEN_FILE: /run/secrets/worker-token
     NO_PROXY: coordsvc
 
 services:
@@ -35,6 +34,7 @@ services:
     <<: *worker
     command: >-
       coordsvc agent --group mail --subscriptions outbox
+      --token-file /run/secrets/worker-token
       --label version=${VERSION:-v1} --drain-timeout 60s -- work
 
   # coordsvc spreads four subscriptions over these two workers.
@@ -42,6 +42,7 @@ services:
     <<: *worker
     command: >-
       coordsvc agent --group shop --each invoices-{0..3}
+      --token-file /run/secrets/worker-token
       --label version=${VERSION:-v1} --drain-timeout 60s -- work
     deploy:
       replicas: 2
