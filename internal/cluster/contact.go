@@ -78,10 +78,7 @@ func (r *Replica) reachLeader(ctx context.Context, named *leader) (accepted bool
 	accepted, err = r.sendStatus(ctx, named)
 	if err == nil {
 		r.unreachableSince.Store(nil)
-		if !accepted {
-			err = errAnotherReplica
-		}
-		return accepted, err
+		return accepted, nil
 	}
 	isFirst := ctx.Err() == nil && r.unreachableSince.CompareAndSwap(nil, new(time.Now()))
 	if isFirst && !r.opts.Elector.IsLeader() { // an overloaded leader can be too slow to answer its own report

@@ -43,13 +43,11 @@ func (o *leadOffers) isDue(now time.Time, connected bool, reachedAt time.Time) b
 	return false
 }
 
-var errAnotherReplica = errors.New("the process that answers there does not lead")
-
-// isConnectionFailure is false for a slow answer, because the next leader would be as overloaded as this one.
+// isConnectionFailure is false for a slow answer or a refusal, because the next leader would be overloaded too.
 func isConnectionFailure(err error) bool {
 	_, isUntrusted := errors.AsType[*tls.CertificateVerificationError](err)
 	failed, isNetwork := errors.AsType[*net.OpError](err)
-	return isUntrusted || isNetwork && failed.Op == "dial" || errors.Is(err, errAnotherReplica)
+	return isUntrusted || isNetwork && failed.Op == "dial"
 }
 
 // offerLeadIfUnreachable releases the lead if no replica can reach this one. err is the result of its last report.

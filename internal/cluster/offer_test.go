@@ -46,7 +46,6 @@ func TestIsConnectionFailure(t *testing.T) {
 	for err, want := range map[error]bool{
 		&net.OpError{Op: "dial", Err: &net.DNSError{}}:        true,
 		&tls.CertificateVerificationError{}:                   true,
-		errAnotherReplica:                                     true,
 		context.DeadlineExceeded:                              false,
 		&net.OpError{Op: "read", Err: os.ErrDeadlineExceeded}: false,
 	} {
