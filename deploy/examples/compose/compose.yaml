@@ -11,6 +11,8 @@ x-worker: &worker
   # A secret keeps the owner and the mode of its file, so the containers read it through your group.
   group_add: ["${SECRETS_GROUP:?set it to the output of id -g}"]
   secrets: [worker-token]
+  # So that `down` stops the workers while coordsvc can still hear them.
+  depends_on: [coordsvc]
   environment:
     COORDSVC_SERVER: http://coordsvc:8080
     NO_PROXY: coordsvc
