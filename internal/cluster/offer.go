@@ -52,7 +52,7 @@ func isConnectionFailure(err error) bool {
 
 // offerLeadIfUnreachable releases the lead if no replica can reach this one. err is the result of its last report.
 func (r *Replica) offerLeadIfUnreachable(ctx context.Context, named *leader, err error) {
-	if !r.opts.Clustered || !r.Leads() || named == nil {
+	if !r.Leads() || !r.opts.Clustered || named == nil {
 		r.offers.failingSince = time.Time{}
 		if leader := r.opts.Elector.CurrentLeader(); leader != "" && leader != r.opts.Elector.Identity() {
 			r.offers.refused = 0
