@@ -9,6 +9,7 @@ import (
 	"io"
 	"maps"
 	"net/http"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -42,7 +43,7 @@ type receivers struct {
 
 	mu     sync.Mutex
 	faulty map[string]fault
-	// open has, for each host, whether its last word on each orphan or alarm was that it is open.
+	// open has, for each host, whether its last word on each orphan, alarm or incident was that it is open.
 	open map[string]map[string]bool
 	// rejects makes the program refuse a quarter of the beginnings for good. rejected has their orphans and alarms.
 	rejects  bool
@@ -90,7 +91,7 @@ func (r *receivers) register() {
 		case "pagerduty":
 			req.RoutingKey = strings.Repeat("k", 32)
 		case "template":
-			req.Template = `{"type": "{{type}}", "status": "{{status}}"}`
+			req.Template = `{"type": "{{type}}", "status": "{{status}}", "key": "{{key}}"}`
 			req.RemindEvery = time.Minute
 		}
 		r.send(func(ctx context.Context, leader *replica) error {
@@ -179,7 +180,6 @@ func (r *receivers) take(host string, body []byte) (status int) {
 
 		Text, Status string
 		Action       string `json:"event_action"`
-		Key          string `json:"dedup_key"`
 	}
 	assert.NoError(r.t, json.Unmarshal(body, &m))
 	if host == program {
@@ -188,8 +188,10 @@ func (r *receivers) take(host string, body []byte) (status int) {
 	if strings.Contains(string(body), "webhook") { // the alarm about another receiver
 		return http.StatusOK
 	}
-	r.open[host][m.Key] = m.Action == "trigger" || m.Status == "firing" ||
-		m.Text != "" && !strings.HasPrefix(m.Text, "Resolved")
+	incident := regexp.MustCompile(`inc_\w+`).Find(body) // in the key or in the link
+	assert.NotEmpty(r.t, incident, "%s", body)
+	r.open[host][string(incident)] = m.Action == "trigger" || m.Status == "firing" ||
+		m.Text != "" && !strings.HasPrefix(m.Text, "Resolved") && !strings.HasPrefix(m.Text, "Ended")
 	return http.StatusOK
 }
 
