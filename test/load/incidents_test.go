@@ -111,7 +111,8 @@ func storeWithIncidents(b *testing.B, groups int) (dir string) {
 			CalmSince: at.Add(time.Minute), EndedAt: at.Add(time.Minute), Outcome: state.Outcome{Running: 1},
 			Kinds: []model.EventType{model.EventSubscriptionOrphaned}, Subscriptions: []string{"s"}, Count: 1,
 			Findings: []state.Finding{{
-				At: at, Kind: model.EventSubscriptionOrphaned, What: "s has no worker", Cause: "w has crashed", Count: 1,
+				At: at, Kind: model.EventSubscriptionOrphaned, Count: 1,
+				What: "s has no worker", Cause: "w has crashed",
 			}},
 			Messages: []state.Message{told, told},
 		})

@@ -174,7 +174,9 @@ func startConsul(b *testing.B) watcher {
 		},
 		connect: func(context.Context) (func(int) error, error) {
 			own, err := consul.NewClient(&consul.Config{Address: server.Addr(1)})
-			return func(worker int) error { return own.Agent().UpdateTTL(nameOf(worker), "", consul.HealthPassing) }, err
+			return func(worker int) error {
+				return own.Agent().UpdateTTL(nameOf(worker), "", consul.HealthPassing)
+			}, err
 		},
 		notices: func(ctx context.Context, notice func(int)) {
 			for query := new(consul.QueryOptions).WithContext(ctx); ; {
