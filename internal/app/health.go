@@ -32,20 +32,23 @@ func (p *parts) health() []model.PartHealth {
 // files returns the health of the files that are reread while the service runs, such as the token file.
 func (p *parts) files() (all []model.PartHealth) {
 	add := func(name, problem string, since time.Time) {
+		if replaced, at := p.mounts.problem(name); replaced != "" {
+			problem, since = replaced, at
+		}
 		all = append(all, model.PartHealth{
 			Name: name, Kind: "file", Ready: problem == "", Reason: problem, Since: since,
 		})
 	}
 	if p.tokens != nil {
-		add("tokens", p.tokens.Problem(), p.tokens.Since())
+		add(partTokens, p.tokens.Problem(), p.tokens.Since())
 	}
 	if p.certificate != nil {
 		problem, since := p.certificate.Problem()
-		add("certificate", problem, since)
+		add(partCertificate, problem, since)
 	}
 	if p.options.SecretKeyFile != "" {
 		problem, since := p.keyFile.Problem()
-		add("keys", problem, since)
+		add(partKeys, problem, since)
 	}
 	return all
 }

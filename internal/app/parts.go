@@ -38,6 +38,7 @@ type parts struct {
 	export      *telemetry.Export
 	memory      *memory.Budget
 	keyFile     *keyfile.File
+	mounts      mounts
 	counted     dropCounts
 	coordinator *coordinator.Coordinator
 	webhooks    *webhook.Webhooks
@@ -102,6 +103,7 @@ func build(ctx context.Context, o Options, listen net.Addr, log *slog.Logger) (_
 			return nil, err
 		}
 	}
+	p.mounts = findMounts(&p.options, mountTable, p.log)
 	p.engines = &engines{tracer: p.export.Tracer(), keys: p.keyFile.Keys}
 	if o.AMQPRequireUserID {
 		p.admitSender = p.tokens.AuthorizeBrokerUser

@@ -99,7 +99,7 @@ type runningService struct {
 	server   *http.Server
 
 	// Each task is nil until it is started.
-	coordinating, delivering, electing, tracking, admitting, rekeying *task
+	coordinating, delivering, electing, tracking, admitting, rekeying, watchingMounts *task
 	// failed receives the first error of a part that was not asked to stop.
 	failed chan error
 }
@@ -163,6 +163,9 @@ func (r *runningService) startServing(ctx context.Context) {
 	}
 	if r.options.SecretKeyFile != "" {
 		r.rekeying = r.launch(ctx, "key file", r.keyFile.Run)
+	}
+	if len(r.mounts.files) > 0 {
+		r.watchingMounts = r.launch(ctx, "mounted files", r.mounts.run)
 	}
 	go func() {
 		serve := r.server.Serve
@@ -277,6 +280,7 @@ func (r *runningService) stop() {
 	r.coordinating.stop(flushLimit, r.log)
 	r.admitting.stop(flushLimit, r.log)
 	r.rekeying.stop(flushLimit, r.log)
+	r.watchingMounts.stop(flushLimit, r.log)
 	r.close(r.log)
 	r.log.Info("stopped", "seconds", time.Since(began).Seconds())
 }

@@ -3,7 +3,6 @@ package auth
 import (
 	"context"
 	"crypto/sha256"
-	"fmt"
 	"log/slog"
 	"os"
 	"slices"
@@ -33,7 +32,6 @@ const mtimeResolution = 2 * time.Second
 // File is a loaded token file. Run reloads it when it changes.
 type File struct {
 	options Options
-	mount   mount
 	current atomic.Pointer[state]
 
 	// Only Run uses these fields, which describe the file at its last check. seen is nil if the file could not be read.
@@ -62,7 +60,7 @@ func Open(o Options) (*File, error) {
 	if o.Logger == nil {
 		o.Logger = slog.New(slog.DiscardHandler)
 	}
-	f := &File{options: o, mount: mountOf(o.Path, mountTable)}
+	f := &File{options: o}
 	f.current.Store(&state{tokens: &Tokens{}})
 	content, tokens, err := f.load()
 	if err != nil {
@@ -114,24 +112,15 @@ func (f *File) Run(ctx context.Context) error {
 
 // poll checks the file once. It follows symbolic links, so that a new target counts as a change.
 func (f *File) poll() {
-	isReplaced := f.mount.isReplaced()
-	if info, err := os.Stat(f.options.Path); err == nil && f.unchanged(info) && !isReplaced {
+	if info, err := os.Stat(f.options.Path); err == nil && f.unchanged(info) {
 		return
 	}
 	content, tokens, err := f.load()
-	if isReplaced {
-		f.seen = nil // so that the problem ends if the file gets its name back
-		err = fmt.Errorf("%s: %w", f.options.Path, errReplaced)
-	}
 	now := f.current.Load()
 	switch {
 	case err != nil && err.Error() != now.problem:
-		if isReplaced {
-			f.options.Logger.Error("token file was replaced; keeping the last version", "error", err)
-		} else {
-			f.options.Logger.Error("token file is invalid; keeping the last valid version", "path", f.options.Path,
-				"error", err)
-		}
+		f.options.Logger.Error("token file is invalid; keeping the last valid version", "path", f.options.Path,
+			"error", err)
 		f.current.Store(&state{tokens: now.tokens, problem: err.Error(), since: f.options.Now()})
 	case err != nil:
 		// The error has already been logged.
