@@ -64,13 +64,17 @@ func withEntry(path string, old []byte, added entry) ([]byte, error) {
 		return nil, err
 	}
 	content, rest := cutBefore(old, doc.afterList)
+	lineEnd := "\n"
+	if bytes.Contains(old, []byte("\r\n")) {
+		lineEnd = "\r\n"
+	}
 	if !bytes.HasSuffix(content, []byte("\n")) {
-		content = append(content, '\n')
+		content = append(content, lineEnd...)
 	}
 	indent := 2
 	switch {
 	case doc.list == nil:
-		content = append(content, "tokens:\n"...)
+		content = append(content, "tokens:"+lineEnd...)
 	case len(doc.entries) > 0:
 		indent = doc.list.Column - 1
 	}
@@ -79,7 +83,7 @@ func withEntry(path string, old []byte, added entry) ([]byte, error) {
 		return nil, err
 	}
 	for line := range strings.Lines(text) {
-		content = append(content, strings.Repeat(" ", indent)+line...)
+		content = append(content, strings.Repeat(" ", indent)+strings.TrimSuffix(line, "\n")+lineEnd...)
 	}
 	content = append(content, rest...)
 	// Some YAML layouts cannot be appended to, so parse the result before writing it.

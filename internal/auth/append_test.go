@@ -81,6 +81,9 @@ func TestAppend_KeepsExistingContent(t *testing.T) {
 			}
 			first, second := add(t, path, "b", Admin), add(t, path, "c", Viewer)
 			assert.True(t, strings.HasPrefix(content(t, path), old))
+			if name == "carriage returns" {
+				assert.NotRegexp(t, "[^\r]\n", content(t, path))
+			}
 			tokens, err := Load(path)
 			require.NoError(t, err)
 			assert.Len(t, tokens.Entries(), len(before.entries)+2)
