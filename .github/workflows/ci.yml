@@ -47,4 +47,4 @@ jobs:
       - name: The commands of the manual's page
         run: |
           sed -n '/^```bash$/,/^```$/{//!p}' docs/run/compose.md >"$RUNNER_TEMP/page"
-          bash -ex "$RUNNER_TEMP/page"
+          bash -ev "$RUNNER_TEMP/page"
