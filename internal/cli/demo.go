@@ -21,7 +21,6 @@ import (
 	"github.com/coordsvc/coordsvc/internal/app"
 	"github.com/coordsvc/coordsvc/internal/cli/demo"
 	"github.com/coordsvc/coordsvc/internal/cli/parse"
-	"github.com/coordsvc/coordsvc/internal/cli/settings"
 )
 
 type demoFlags struct {
@@ -51,7 +50,7 @@ webhooks, so don't point it at production.`,
 			if f.timeout < 500*time.Millisecond || f.timeout > time.Minute {
 				return usageError("--heartbeat-timeout: %s is out of range, it may be 500ms to 1m", f.timeout)
 			}
-			ofService := settings.Peek(s.environ).Options
+			ofService := peekSettings(s).Options
 			if !cmd.Flags().Changed("listen") {
 				f.listen = ofService.Listen
 			}

@@ -23,10 +23,8 @@ func healthcheckCommand(s *streams) *cobra.Command {
 command finds the service's address and certificate in its variables, or in the settings file
 COORDSVC_CONFIG. If they have neither, it uses COORDSVC_SERVER. It cannot see the service's flags.`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if config := settings.Peek(s.environ); client.server == "" {
-				for _, warning := range config.Warnings {
-					s.warnf("%s", warning)
-				}
+			if client.server == "" {
+				config := peekSettings(s)
 				client.holds = config.Options.TLS.CertFile
 				if config.IsSet("listen") || client.holds != "" {
 					client.server = fromListen(config.Options.Listen, client.holds != "")
@@ -54,6 +52,15 @@ COORDSVC_CONFIG. If they have neither, it uses COORDSVC_SERVER. It cannot see th
 	parse.DurationVar(cmd.Flags(), &client.timeout, "timeout", 3*time.Second, "timeout of the call")
 	cmd.Flags().BoolVarP(&client.quiet, "quiet", "q", false, "do not print the result")
 	return cmd
+}
+
+// peekSettings returns the service's settings from the variables and their file, and warns of those that are wrong.
+func peekSettings(s *streams) settings.Config {
+	config := settings.Peek(s.environ)
+	for _, warning := range config.Warnings {
+		s.warnf("%s", warning)
+	}
+	return config
 }
 
 // fromListen turns an address to listen on into one to connect to.

@@ -49,13 +49,16 @@ func ReadWrites(log []byte, apply func(key string, value []byte)) error {
 // Replay returns the records that result from a log's writes.
 func Replay(log []byte) (map[string][]byte, error) {
 	records := map[string][]byte{}
-	return records, ReadWrites(log, func(key string, value []byte) {
-		if value == nil {
-			delete(records, key)
-		} else {
-			records[key] = value
-		}
-	})
+	return records, ReadWrites(log, func(key string, value []byte) { Overlay(records, key, value) })
+}
+
+// Overlay applies one write to records. A nil value is a deletion.
+func Overlay(records map[string][]byte, key string, value []byte) {
+	if value == nil {
+		delete(records, key)
+	} else {
+		records[key] = value
+	}
 }
 
 func cutField(log []byte) (field, rest []byte, err error) {

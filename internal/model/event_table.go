@@ -2,8 +2,12 @@ package model
 
 import (
 	"cmp"
+	"regexp"
 	"slices"
 )
+
+// Placeholder matches what the dashboard fills in, in the sentence of an event.
+var Placeholder = regexp.MustCompile(`\{\w+\}`)
 
 // EventSpec is one row of the table of events. The JSON Schema, the reference, the dashboard and the alarms all read
 // that table.

@@ -27,14 +27,17 @@ type AuditQuery struct {
 
 // Audit returns one page of the audit, newest first.
 func (rd *Reader) Audit(q AuditQuery) (model.List[state.AuditRecord], error) {
+	words := searchFor(q.Q)
 	list := listing[*state.AuditRecord, state.AuditRecord]{
-		kind: "audit", of: rd.view().Audit.Newest(), matches: q.matches,
-		show: func(r *state.AuditRecord) state.AuditRecord { return *r },
+		kind: "audit", of: rd.view().Audit.Newest(),
+		matches: func(r *state.AuditRecord) bool { return q.selects(r) && words.findsInAudit(r) },
+		show:    func(r *state.AuditRecord) state.AuditRecord { return *r },
 	}
 	return list.page(q.Page)
 }
 
-func (q *AuditQuery) matches(r *state.AuditRecord) bool {
+// selects applies each filter but Q.
+func (q *AuditQuery) selects(r *state.AuditRecord) bool {
 	named := func(c model.Change) bool { return c.Name == q.Name }
 	switch {
 	case q.Group != "" && r.Group != q.Group,
@@ -47,8 +50,10 @@ func (q *AuditQuery) matches(r *state.AuditRecord) bool {
 		!q.Until.IsZero() && !r.At.Before(q.Until):
 		return false
 	}
-	return q.Q == "" || searchFor(q.Q).finds(textOf(r))
+	return true
 }
+
+func (s search) findsInAudit(r *state.AuditRecord) bool { return len(s) == 0 || s.finds(textOf(r)) }
 
 // textOf returns what the row of a record says, and the ids of its objects.
 func textOf(r *state.AuditRecord) string {

@@ -19,6 +19,6 @@ func TestAuditQuery_FindsWhatARowShows(t *testing.T) {
 		"": true, "shop w-1": true, `cordon reason: old → a "b"`: true, "no token": true, "SHOP": true,
 		"shop w-2": false, "ann": false,
 	} {
-		assert.Equal(t, found, (&AuditQuery{Q: text}).matches(record), text)
+		assert.Equal(t, found, searchFor(text).findsInAudit(record), text)
 	}
 }

@@ -3,7 +3,6 @@ package query
 import (
 	"bytes"
 	"encoding/json/jsontext"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -50,8 +49,6 @@ func (s search) findsInEvent(e *state.Event) bool {
 	return s.finds(strings.Join(texts, "\n"))
 }
 
-var placeholder = regexp.MustCompile(`\{\w+\}`)
-
 // sentenceOf returns the fixed words with which the dashboard tells of an event.
 func sentenceOf(e *state.Event) string {
 	switch {
@@ -60,7 +57,7 @@ func sentenceOf(e *state.Event) string {
 	case e.Type == model.EventPeerTerminated && bytes.Contains(e.JSON, []byte(model.IntentHealthFailure)):
 		return "crashed\n"
 	}
-	return placeholder.ReplaceAllString(e.Type.Spec().Sentence, "") + "\n"
+	return model.Placeholder.ReplaceAllString(e.Type.Spec().Sentence, "") + "\n"
 }
 
 // isOpaque reports whether a value is a time or a generated id, whose digits a short word would match by chance.

@@ -2,7 +2,6 @@ package web
 
 import (
 	"cmp"
-	"regexp"
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
@@ -52,12 +51,10 @@ func (p *screen) stillLeaving(e *model.Event) bool {
 	return err == nil && (x.EndUncertain || x.Overdue) && x.Shutdown.ReceivedAt.Sub(e.Timestamp) < time.Microsecond
 }
 
-var namedPlace = regexp.MustCompile(`\{\w+\}`)
-
 // sentence fills in a wording's placeholders. If brief is true, it lists fewer and shorter names.
 func (p *screen) sentence(text string, d *model.EventData, brief bool) node {
-	values := each(namedPlace.FindAllString(text, -1), func(place string) any { return p.phrase(place, d, brief) })
-	return textf(namedPlace.ReplaceAllString(text, "{}"), values...)
+	values := each(model.Placeholder.FindAllString(text, -1), func(at string) any { return p.phrase(at, d, brief) })
+	return textf(model.Placeholder.ReplaceAllString(text, "{}"), values...)
 }
 
 func (p *screen) phrase(place string, d *model.EventData, brief bool) node {

@@ -30,8 +30,13 @@ func (p *screen) groupField(name, none string) views.Field {
 	if p.sum.TotalGroups > query.MaxGroups {
 		return typedGroup(name, none)
 	}
-	options := pick(none != "" && (!p.reader.isLimited() || len(p.sum.Groups) > 1), []string{"", none}, nil)
-	for _, group := range p.sum.GroupNames {
+	return selectGroup(name, pick(!p.reader.isLimited() || len(p.sum.Groups) > 1, none, ""), p.sum.GroupNames)
+}
+
+// selectGroup offers groups, after a choice of no group if that has a label.
+func selectGroup(name, none string, groups []string) views.Field {
+	options := pick(none != "", []string{"", none}, nil)
+	for _, group := range groups {
 		options = append(options, group, group)
 	}
 	return selectField(name, "Group", options...)
@@ -58,11 +63,7 @@ func (f *form) groupChoice(none string) views.Field {
 	names := mine.GroupNames(model.Team{}, "", query.MaxGroups+1)
 	field := typedGroup(paramIn, none)
 	if len(names) <= query.MaxGroups {
-		options := pick(none != "", []string{"", none}, nil)
-		for _, group := range names {
-			options = append(options, group, group)
-		}
-		field = selectField(paramIn, "Group", options...)
+		field = selectGroup(paramIn, none, names)
 	}
 	field.Key = paramGroup
 	return field

@@ -29,7 +29,7 @@ type version struct {
 	value  []byte
 }
 
-// backlog is what the log has and the records lack. It changes only after a transaction has succeeded.
+// backlog is what the log has and the records lack. A failed transaction changes nothing in unfolded.
 type backlog struct {
 	unfolded      map[string]version
 	unfoldedBytes int

@@ -138,11 +138,7 @@ func (s *Store) Load(_ context.Context, session string) (records map[string][]by
 		return nil, 0, classify(err)
 	}
 	for key, v := range logged.unfolded {
-		if v.value == nil {
-			delete(records, key)
-		} else {
-			records[key] = v.value
-		}
+		ledger.Overlay(records, key, v.value)
 	}
 	s.session, s.backlog = session, logged
 	s.compactFailed = false
