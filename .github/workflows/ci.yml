@@ -46,5 +46,6 @@ jobs:
           docker rm --force coordsvc
       - name: The commands of the manual's page
         run: |
+          # shellcheck disable=SC2016 # the backticks are Markdown
           sed -n '/^```bash$/,/^```$/{//!p}' docs/run/compose.md >"$RUNNER_TEMP/page"
           bash -ev "$RUNNER_TEMP/page"
