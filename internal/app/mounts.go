@@ -3,19 +3,18 @@ package app
 import (
 	"context"
 	"log/slog"
-	"os"
 	"path"
 	"path/filepath"
 	"slices"
 	"strings"
 	"sync/atomic"
 	"time"
+
+	"github.com/prometheus/procfs"
 )
 
 // The names of the files that are reread, as parts of the service's health.
 const partTokens, partCertificate, partKeys = "tokens", "certificate", "keys"
-
-const mountTable = "/proc/self/mountinfo"
 
 // mountedFile is a file that is mounted by itself. Such a mount follows the file and not its name, so it keeps showing
 // the old one after an editor or a renewal has saved a new one.
@@ -34,15 +33,17 @@ func (f *mountedFile) problem() string {
 		"do, so the service can no longer see it" + f.advice
 }
 
+// mountTable reads the list of mounts, as procfs.GetMounts does.
+type mountTable func() ([]*procfs.MountInfo, error)
+
 // mounts watches those files that the service rereads, and that are mounted by themselves.
 type mounts struct {
-	// table is the path of the list of mounts.
-	table string
+	table mountTable
 	files []*mountedFile
 	log   *slog.Logger
 }
 
-func findMounts(o *Options, table string, log *slog.Logger) mounts {
+func findMounts(o *Options, table mountTable, log *slog.Logger) mounts {
 	const restart = "; restart the container"
 	files := []*mountedFile{
 		{part: partTokens, path: o.AuthFile, advice: ", and revoked tokens still work" + restart},
@@ -65,13 +66,10 @@ func findMounts(o *Options, table string, log *slog.Logger) mounts {
 
 // sources returns the current path outside for each mount point. Linux appends "//deleted" if there is none.
 func (m mounts) sources() map[string]string {
-	const root, point = 3, 4         // see proc_pid_mountinfo(5)
-	table, _ := os.ReadFile(m.table) // only Linux has it
+	table, _ := m.table() // only Linux has it
 	sources := map[string]string{}
-	for line := range strings.Lines(string(table)) {
-		if fields := strings.Fields(line); len(fields) > point {
-			sources[fields[point]] = fields[root]
-		}
+	for _, mount := range table {
+		sources[mount.MountPoint] = mount.Root
 	}
 	return sources
 }

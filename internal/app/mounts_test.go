@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/prometheus/procfs"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 )
@@ -15,7 +16,7 @@ func TestMounts_SayIfAFileWasReplaced(t *testing.T) {
 	t.Parallel()
 	dir, err := filepath.EvalSymlinks(t.TempDir())
 	require.NoError(t, err)
-	file, table := filepath.Join(dir, "secret"), filepath.Join(dir, "mountinfo")
+	file := filepath.Join(dir, "secret")
 	require.NoError(t, os.WriteFile(file, nil, 0o600))
 	var tokens, certificate, keys Options
 	tokens.AuthFile, certificate.TLS.KeyFile, keys.SecretKeyFile = file, file, file
@@ -30,10 +31,9 @@ func TestMounts_SayIfAFileWasReplaced(t *testing.T) {
 			{"an editor has kept it as a backup", file, "/srv/secret~", true},
 			{"its directory is mounted", dir, "/srv//deleted", false},
 		} {
-			mountFrom := func(source string) {
-				line := "36 35 98:0 " + source + " " + c.point + " ro - ext4 /dev/sda ro\n"
-				require.NoError(t, os.WriteFile(table, []byte(line), 0o600))
-			}
+			mount := procfs.MountInfo{MountPoint: c.point}
+			table := func() ([]*procfs.MountInfo, error) { return []*procfs.MountInfo{&mount}, nil }
+			mountFrom := func(source string) { mount.Root = source }
 			mountFrom("/srv/secret")
 			var log strings.Builder
 			m := findMounts(o, table, slog.New(slog.NewTextHandler(&log, nil)))

@@ -4,11 +4,14 @@ import (
 	"cmp"
 	"context"
 	"crypto/rand"
+	"errors"
 	"fmt"
 	"log/slog"
 	"net"
 	"sync"
 	"time"
+
+	"github.com/prometheus/procfs"
 
 	"github.com/coordsvc/coordsvc"
 	"github.com/coordsvc/coordsvc/internal/api"
@@ -86,7 +89,7 @@ func build(ctx context.Context, o Options, listen net.Addr, log *slog.Logger) (_
 	}
 	defer func() {
 		if err != nil {
-			p.close(log)
+			err = errors.Join(err, p.close(log))
 		}
 	}()
 	p.export, err = telemetry.NewExport(ctx, telemetry.ExportOptions{
@@ -103,7 +106,7 @@ func build(ctx context.Context, o Options, listen net.Addr, log *slog.Logger) (_
 			return nil, err
 		}
 	}
-	p.mounts = findMounts(&p.options, mountTable, p.log)
+	p.mounts = findMounts(&p.options, procfs.GetMounts, p.log)
 	p.engines = &engines{tracer: p.export.Tracer(), keys: p.keyFile.Keys}
 	if o.AMQPRequireUserID {
 		p.admitSender = p.tokens.AuthorizeBrokerUser
@@ -134,10 +137,10 @@ func build(ctx context.Context, o Options, listen net.Addr, log *slog.Logger) (_
 }
 
 // close releases files and background work. It is the last step of a stop.
-func (p *parts) close(log *slog.Logger) {
+func (p *parts) close(log *slog.Logger) (fault error) {
 	if p.engines != nil && p.closeStore != nil {
 		if err := p.closeStore(); err != nil {
-			log.Error("closing the store failed", "error", err)
+			fault = fmt.Errorf("close the store: %w", err)
 		}
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), telemetryLimit)
@@ -148,6 +151,7 @@ func (p *parts) close(log *slog.Logger) {
 	if err := p.metrics.Close(context.WithoutCancel(ctx)); err != nil {
 		log.Error("closing the metrics failed", "error", err)
 	}
+	return fault
 }
 
 // buildTLS reads the certificate. An invalid one keeps the service from starting.

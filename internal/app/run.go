@@ -27,7 +27,8 @@ const (
 	telemetryLimit = 500 * time.Millisecond
 )
 
-// Run runs the service until ctx ends, and then stops it in order. It returns an error only if a component has failed.
+// Run runs the service until ctx ends, and then stops it in order. It returns an error only if a component has failed,
+// or the store could not be closed.
 func Run(ctx context.Context, o Options) error {
 	if err := o.Validate(); err != nil {
 		return err
@@ -72,8 +73,7 @@ func Run(ctx context.Context, o Options) error {
 		r.announce()
 		fault = r.wait(ctx)
 	}
-	r.stop()
-	return fault
+	return errors.Join(fault, r.stop())
 }
 
 func newLogger(o *Options) (*slog.Logger, error) {
@@ -266,7 +266,7 @@ func dialableAddress(a net.Addr) string {
 }
 
 // stop stops the components in the order that the package's documentation gives.
-func (r *runningService) stop() {
+func (r *runningService) stop() error {
 	began := time.Now()
 	r.log.Info("stopping")
 	r.replica.Stop()
@@ -281,8 +281,9 @@ func (r *runningService) stop() {
 	r.admitting.stop(flushLimit, r.log)
 	r.rekeying.stop(flushLimit, r.log)
 	r.watchingMounts.stop(flushLimit, r.log)
-	r.close(r.log)
+	err := r.close(r.log)
 	r.log.Info("stopped", "seconds", time.Since(began).Seconds())
+	return err
 }
 
 // release gives up the leadership, and keeps tracking who leads.

@@ -17,6 +17,7 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+	"golang.org/x/sys/unix"
 
 	"github.com/coordsvc/coordsvc/test/timed"
 )
@@ -212,4 +213,16 @@ func TestItIsReadyAtOnce(t *testing.T) {
 	s := serve(t, t.TempDir())
 	s.beat("w1", nil)
 	timed.Within(t, "from the start to the first answer", time.Since(began), 2*time.Second)
+}
+
+func TestAStopThatCannotFoldTheLogFailsAndLosesNothing(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	s := serve(t, dir)
+	s.prints("workload", "add", "mail", "outbox")
+	require.NoError(t, unix.Prlimit(s.cmd.Process.Pid, unix.RLIMIT_FSIZE, &unix.Rlimit{}, nil)) // every write fails
+	code, _ := s.terminate()
+	assert.Equal(t, 1, code)
+	assert.Contains(t, s.logged(), "fold the log of "+dir)
+	assert.Contains(t, serve(t, dir).prints("workload", "show", "mail"), "outbox")
 }

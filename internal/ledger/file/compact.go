@@ -42,7 +42,7 @@ func (s *Store) Scrub() error {
 func (s *Store) rewrite() error {
 	var smaller *bolt.DB
 	err := s.dir.Replace(func(path string) (err error) {
-		if smaller, err = openDatabase(path, time.Second); err != nil {
+		if smaller, err = openDatabase(path, bolt.Options{Timeout: time.Second}); err != nil {
 			return err
 		}
 		return bolt.Compact(smaller, s.db, maxLiveCompaction)

@@ -6,6 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"os"
+	"runtime"
 	"runtime/debug"
 	"time"
 
@@ -54,7 +56,7 @@ func Open(ctx context.Context, o Options) (*Store, error) {
 	}
 	s := &Store{dir: dir}
 	if err = dir.Prepare(time.Now(), createEmpty); err == nil {
-		s.db, err = openDatabase(dir.Database(), o.LockTimeout)
+		s.db, err = openWhole(dir.Database(), o.LockTimeout)
 		err = describeError(dir.Database(), err)
 	}
 	if err != nil {
@@ -74,11 +76,10 @@ func describeError(path string, err error) error {
 	return err
 }
 
-func openDatabase(path string, timeout time.Duration) (db *bolt.DB, err error) {
+func openDatabase(path string, o bolt.Options) (db *bolt.DB, err error) {
 	defer recoverFromCorruption(&err)() // a damaged page points anywhere
-	db, err = bolt.Open(path, 0o600, &bolt.Options{
-		Timeout: timeout, FreelistType: bolt.FreelistMapType,
-	})
+	o.FreelistType = bolt.FreelistMapType
+	db, err = bolt.Open(path, 0o600, &o)
 	switch {
 	case errors.Is(err, bolterrors.ErrTimeout):
 		return nil, InUse(path)
@@ -89,13 +90,44 @@ func openDatabase(path string, timeout time.Duration) (db *bolt.DB, err error) {
 	return db, nil
 }
 
+// openWhole refuses a file that lacks some of its pages. bbolt would fill an empty one, and read beyond the end of any
+// other.
+func openWhole(path string, timeout time.Duration) (*bolt.DB, error) {
+	info, err := os.Stat(path)
+	if err != nil {
+		return nil, err
+	}
+	if info.Size() == 0 {
+		return nil, fmt.Errorf("%w: the file is empty", ledger.ErrCorrupt)
+	}
+	db, err := openDatabase(path, bolt.Options{Timeout: timeout, ReadOnly: true})
+	if err != nil {
+		return nil, err
+	}
+	err = db.View(func(tx *bolt.Tx) error {
+		if tx.Size() > info.Size() {
+			return fmt.Errorf("%w: the file is cut short, and has %d of at least %d bytes", ledger.ErrCorrupt,
+				info.Size(), tx.Size())
+		}
+		return nil
+	})
+	if err := errors.Join(err, db.Close()); err != nil {
+		return nil, err
+	}
+	return openDatabase(path, bolt.Options{Timeout: timeout})
+}
+
 // recoverFromCorruption turns the panics and memory faults that a corrupt file causes into an error, until the returned
 // function is called.
 func recoverFromCorruption(err *error) (end func()) {
 	before := debug.SetPanicOnFault(true)
 	return func() {
 		debug.SetPanicOnFault(before)
-		if reason := recover(); reason != nil {
+		switch reason := recover().(type) {
+		case nil:
+		case runtime.Error: // its text would send the operator after a bug
+			*err = fmt.Errorf("%w: one of its pages cannot be read", ledger.ErrCorrupt)
+		default:
 			*err = fmt.Errorf("%w: %v", ledger.ErrCorrupt, reason)
 		}
 	}
@@ -120,6 +152,7 @@ func createEmpty(path string) error {
 // Load implements ledger.Store. It records the start of a term, so that the term's entry numbers are above all earlier
 // ones.
 func (s *Store) Load(_ context.Context, session string) (records map[string][]byte, newest uint64, err error) {
+	defer func() { err = describeError(s.dir.Database(), err) }()
 	defer recoverFromCorruption(&err)()
 	var found head
 	var logged backlog
@@ -128,7 +161,7 @@ func (s *Store) Load(_ context.Context, session string) (records map[string][]by
 			logged, err = readLog(tx, found)
 		}
 		if err != nil {
-			return describeError(s.dir.Database(), err)
+			return err
 		}
 		s.resumed = newestEntry(tx, found)
 		found.number = ledger.NextNumber(found.number, time.Now())
@@ -225,7 +258,7 @@ func classify(err error) error {
 	return fmt.Errorf("%w: %w", ledger.ErrUnavailable, err)
 }
 
-// Close folds the log, so that the last release can open the file, and lets others open the directory.
+// Close folds the log, and lets others open the directory.
 func (s *Store) Close() error {
 	err := s.foldAll()
 	s.backlog = backlog{}

@@ -129,6 +129,15 @@ func TestOpen_ADamagedFileIsAnErrorAndNoCrash(t *testing.T) {
 	}
 }
 
+func TestOpen_AFileThatIsCutShortIsRefusedAndLeftAsItIs(t *testing.T) {
+	t.Parallel()
+	for length, says := range map[int]string{0: "is empty", 100: "", 4 * os.Getpagesize(): "is cut short"} {
+		dir, database := filled(t)
+		require.NoError(t, os.Truncate(database, int64(length)))
+		refuses(t, dir, database, says)
+	}
+}
+
 func TestOpen_AMissingDatabaseIsNotReplacedByAnEmptyOne(t *testing.T) {
 	t.Parallel()
 	dir, database := filled(t)
