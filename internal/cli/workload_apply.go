@@ -72,8 +72,12 @@ func (w *workloadStep) execute(ctx context.Context, client *clientFlags) error {
 }
 
 func (w *workloadStep) put(ctx context.Context, client *clientFlags, query string) (err error) {
+	var body any = w.request
+	if w.edited != nil {
+		body = w.edited
+	}
 	w.after, err = callFor[decoded[rest.Workload]](ctx, client,
-		request{method: http.MethodPut, path: workloadPath(w.group) + query, body: w.request})
+		request{method: http.MethodPut, path: workloadPath(w.group) + query, body: body})
 	return w.locate("group", w.group, err)
 }
 

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"encoding/json/jsontext"
 	"cmp"
 	"encoding/json"
 	"errors"
@@ -20,6 +21,9 @@ type declaration struct {
 
 	group   string
 	request rest.WorkloadRequest
+	// edited is sent instead of request, unless it is nil. It is the service's own response with some changes, so it
+	// also has the settings that this command does not know.
+	edited map[string]jsontext.Value
 	// lists has the unquoted items that contain a comma, such as `- stock, mail`.
 	lists []string
 }

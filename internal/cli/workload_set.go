@@ -4,14 +4,13 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
-	"maps"
+	"encoding/json/jsontext"
 	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 	"go.yaml.in/yaml/v4"
 
-	"github.com/coordsvc/coordsvc/client/rest"
 	"github.com/coordsvc/coordsvc/internal/model"
 )
 
@@ -55,27 +54,30 @@ source= releases the workload from the files that have applied it, so that other
 
 // changeSettings reads a group's workload, and writes it back with the changes unless another client has written first.
 func changeSettings(ctx context.Context, client *clientFlags, group string, changes map[string]any, dryRun bool) error {
-	settings, err := get[map[string]any](ctx, client, workloadPath(group))
+	body, err := get[map[string]jsontext.Value](ctx, client, workloadPath(group))
 	if notFound(err) {
-		settings = map[string]any{"subscriptions": []string{}}
+		body = map[string]jsontext.Value{"subscriptions": jsontext.Value("[]")}
 	} else if err != nil {
 		return err
 	}
-	maps.Copy(settings, changes)
-	updatedAt, _ := settings["updated_at"].(string) // empty if the group declares nothing
-	request := rest.WorkloadRequest{IfUpdatedAt: &updatedAt}
-	text, _ := json.Marshal(settings) // it was decoded, or has only booleans, strings and finite numbers
-	if err := json.Unmarshal(text, &request); err != nil {
-		return err
+	text := func(key string) (value string) {
+		_ = json.Unmarshal(body[key], &value) // it stays empty if the key is absent
+		return value
 	}
-	objects := setup{workloads: []declaration{{group: group, request: request}}}
+	origin := model.Origin{Source: text("source"), AppliedBy: model.Applier(text("applied_by"))}
+	body["if_updated_at"], _ = json.Marshal(text("updated_at"))
+	for key, value := range changes {
+		body[key], _ = json.Marshal(value) // it is a boolean, a string or a finite number
+		if value == nil {
+			delete(body, key)
+		}
+	}
+	objects := setup{workloads: []declaration{{group: group, edited: body}}}
 	if err := applySetup(ctx, client, objects, applyOptions{dryRun: dryRun}); err != nil {
 		return err
 	}
 	if _, moves := changes["source"]; !moves {
-		appliedBy, _ := settings["applied_by"].(string)
-		client.streams.warnOfApply(group,
-			model.Origin{Source: textOr(request.Source, ""), AppliedBy: model.Applier(appliedBy)})
+		client.streams.warnOfApply(group, origin)
 	}
 	return nil
 }

@@ -10,13 +10,15 @@ import (
 
 func TestWorkloadSet_KeepsTheOtherSettings(t *testing.T) {
 	service := newFakeService(t, answer{status: http.StatusOK, body: `{"group": "g", "subscriptions": ["a"],
-		"alert_after_seconds": 60, "dismiss_after_seconds": 30, "place": true, "when_cut_off": "stop"}`})
+		"alert_after_seconds": 60, "dismiss_after_seconds": 30, "place": true, "when_cut_off": "stop",
+		"of_a_later_release": {"limit": 7}}`})
 	code, _, errOut := execute(t, nil, "workload", "set", "g", "Shared-Subscriptions=true", "stuck_after=off",
 		"dismiss_after=", "heartbeat_timeout= 1m", "--server", service.URL)
 	require.Equal(t, exitOK, code, errOut)
 	assert.Subset(t, service.bodies[len(service.bodies)-1], map[string]any{
 		"subscriptions": []any{"a"}, "alert_after_seconds": 60.0, "when_cut_off": "stop",
 		"shared_subscriptions": true, "stuck_after_seconds": 0.0, "heartbeat_timeout_seconds": 60.0,
+		"of_a_later_release": map[string]any{"limit": 7.0},
 	})
 	assert.NotContains(t, service.bodies[len(service.bodies)-1], "dismiss_after_seconds")
 }
