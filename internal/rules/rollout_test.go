@@ -130,22 +130,22 @@ func TestEndRollout_RemembersThatItWasFailingAndDropsTheMarks(t *testing.T) {
 	assert.Zero(t, c.marks("s"))
 }
 
-func TestUnrecordedRollout_ContinuesThatOfAReleasedLeader(t *testing.T) {
+func TestLoad_RecordsTheRolloutThatMixedVersionsShow(t *testing.T) {
 	t.Parallel()
 	c := canary(t)
 	require.NoError(t, c.entry(func(d *state.Draft) error { d.ForgetRollout(&d.Rollouts, c.rollout()); return nil }))
 	for range 2 {
-		require.NoError(t, c.entry(func(d *state.Draft) error { d.EnqueueAll(); return nil }))
+		c.reload(nil)
 		assert.Equal(t, []string{"[v1] to v2: "}, c.rollouts())
 	}
 }
 
-func TestUnrecordedRollout_LeavesTheCurrentOneAlone(t *testing.T) {
+func TestLoad_LeavesTheCurrentRolloutAlone(t *testing.T) {
 	t.Parallel()
 	c := badCanary(t)
 	c.vanish("new")
 	c.joinAs("v2", "new", "s")
-	require.NoError(t, c.entry(func(d *state.Draft) error { d.EnqueueAll(); return nil }))
+	c.reload(nil)
 	assert.True(t, c.failing())
 }
 

@@ -51,6 +51,19 @@ func (w *world) at(now time.Time) {
 	}
 }
 
+// reload lets a new leader load the stored records, after edit has changed them. edit may be nil.
+func (w *world) reload(edit func(stored map[string][]byte)) {
+	w.t.Helper()
+	stored, number := maps.Collect(w.draft.Records()), w.draft.Number
+	if edit != nil {
+		edit(stored)
+	}
+	w.draft.State = state.New()
+	require.NoError(w.t, w.draft.Load(stored))
+	w.draft.Number = number
+	require.NoError(w.t, w.entry(func(d *state.Draft) error { d.EnqueueAll(); return nil }))
+}
+
 // maxEntries ends a test's endless loop, whatever the machine's speed.
 const maxEntries = 20_000
 

@@ -17,6 +17,12 @@ func (p *Peer) migrate() {
 	if p.Drain != nil {
 		p.shortenEndlessDrain()
 	}
+	// Up to format 5, a worker's record had no RunStarts, and those releases kept an outdated one after a rollback.
+	first := p.RunStarts.First
+	if isOutdated := first.Before(p.FirstSeen) || len(p.Earlier) > 0 && first.Before(p.StartedAt); isOutdated &&
+		p.MayHaveRuns() && len(p.Serves) > 0 {
+		p.RunStarts = RunStarts{First: model.Later(p.FirstSeen, p.StartedAt).UTC()}
+	}
 }
 
 // shortenEndlessDrain gives a drain the default limit if no setting allows its length. Formats 1 and 2 had no limit.

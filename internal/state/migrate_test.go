@@ -113,3 +113,36 @@ func TestJob_AfterLoad_KeepsTheLastRunOfFormat8(t *testing.T) {
 		assert.Len(t, job.OpenFailures(), want.open, stored)
 	}
 }
+
+func TestLoad_RepairsWhatEarlyReleasesLeftOfPlacedWork(t *testing.T) {
+	t.Parallel()
+	const ended = `"began_at": "2026-01-01T00:00:00Z", "ended_at": "2026-01-02T00:00:00Z", "end": "complete"`
+	d := &Draft{State: New()}
+	require.NoError(t, d.Load(map[string][]byte{
+		"secret/rollout/g/x":     []byte(`{"group": "g", "number": 7, "version": "2", ` + ended + `}`),
+		"secret/rollout-log/g/x": []byte(`{"group": "g", "number": 3}`),
+		"secret/checkpoint/g/before": []byte(`{"group": "g", "saved_by": "a", "saved_at": "2026-01-01T12:00:00Z",
+			"token": 2, "step": {"token": 1}}`),
+		"secret/checkpoint/g/after": []byte(`{"group": "g", "saved_by": "a", "saved_at": "2026-01-03T00:00:00Z",
+			"token": 2, "step": {"token": 2}}`),
+		"secret/checkpoint-alarm/g/gone/subscription.unsaved": []byte(`{"group": "g", "subscription": "gone",
+			"kind": "subscription.unsaved", "raised": true}`),
+	}))
+	d.Open(time.Unix(5000, 0))
+	d.SaveMigrated()
+
+	before, after := d.Checkpoints.LookUp("g", "before"), d.Checkpoints.LookUp("g", "after")
+	assert.Zero(t, before.Rollout)
+	assert.EqualValues(t, 7, after.Rollout, "the new version has saved it")
+	assert.Nil(t, before.Step(), "a later save has left it behind")
+	assert.NotNil(t, after.Step())
+	assert.Zero(t, d.RolloutLogs.Len())
+	assert.Equal(t, "retired", d.CheckpointAlarms.Of(Name("g", "gone"), model.EventSubscriptionUnsaved).End)
+}
+
+func TestLoad_DatesTheRunsOfAWorkerThatLacksTheirStarts(t *testing.T) {
+	t.Parallel()
+	s := loaded(t, "peer/g/w", `{"group": "g", "id": "w", "status": "healthy", "reported": ["s"], "serves": ["s"],
+		"first_seen": "2026-01-01T00:00:00Z", "started_at": "2026-01-02T00:00:00Z"}`)
+	assert.Equal(t, "2026-01-02", s.Peers.LookUp("g", "w").RunStartOf("s").Format(time.DateOnly))
+}

@@ -14,8 +14,7 @@ import (
 // key.
 type AlarmKey struct {
 	Incident string `json:"incident"`
-	// Group is not stored as "group", or store format 8 would read a key without a kind of alarm after a rollback.
-	Group string `json:"incident_group"`
+	Group    string `json:"incident_group"`
 }
 
 // UnmarshalJSON turns the key of store format 8 and earlier into that of an inherited incident.

@@ -260,8 +260,7 @@ type Attempt struct {
 	Duration   time.Duration `json:"duration_ns"`
 	Error      string        `json:"error,omitempty"`
 	RetryAfter time.Duration `json:"retry_after_ns,omitempty"`
-	// Response is only for those who may edit the webhook. Store format 8 has it in ResponseOfFormat8 instead, which
-	// that release shows to every viewer.
+	// Response is only for those who may edit the webhook. Store format 8 has it in ResponseOfFormat8 instead.
 	Response          string `json:"private_response,omitempty"`
 	ResponseOfFormat8 string `json:"response,omitempty"`
 	// To is the public part of the URL that was called, and URLNumber the webhook's at that time. Older attempts have

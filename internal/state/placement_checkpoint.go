@@ -18,7 +18,7 @@ type Checkpoint struct {
 	// has, so that the handler's later saves are rejected.
 	Token    uint64 `json:"token"`
 	Sequence int64  `json:"sequence,omitempty"`
-	// StoredStep is the last reported state of the step handler. It may be outdated, so read it with Step.
+	// StoredStep is the last reported state of the step handler.
 	StoredStep *Step `json:"step,omitempty"`
 	// Rollout is the number of the last rollout for which this checkpoint's previous value was saved.
 	Rollout uint64 `json:"rollout,omitempty"`

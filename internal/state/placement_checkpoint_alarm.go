@@ -76,6 +76,21 @@ func (d *Draft) PutCheckpointAlarm(name string, a *CheckpointAlarm) {
 	put(d, &d.CheckpointAlarms.Table, name, a)
 }
 
+// EndCheckpointAlarm schedules the end of a subscription's alarm. The rules emit the event later, so that many ends can
+// share one.
+func (d *Draft) EndCheckpointAlarm(name string, kind model.EventType, reason string) {
+	switch a := d.CheckpointAlarms.Of(name, kind); {
+	case a == nil:
+	case a.Raised:
+		ending := *a
+		ending.End = reason
+		ending.Due = d.Now.UTC()
+		d.PutCheckpointAlarm(a.Name(), &ending)
+	default:
+		d.PutCheckpointAlarm(a.Name(), nil)
+	}
+}
+
 func (d *Draft) enqueueAlarmedCheckpoints() {
 	for _, a := range d.CheckpointAlarms.All() {
 		d.EnqueuePlacement(Name(a.Group, a.Subscription))

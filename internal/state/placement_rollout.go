@@ -342,3 +342,12 @@ func (d *Draft) SetLastSuccess(r *Rollout, at time.Time) {
 	}
 	d.lastSuccess[r.Group] = model.Later(d.lastSuccess[r.Group], at)
 }
+
+// BeginRollout stores a rollout of placed work that begins now. The group must have no current one.
+func (d *Draft) BeginRollout(r *Rollout) {
+	r.Number = d.Number
+	r.BeganAt = d.Now.UTC()
+	r.MovedAt = r.BeganAt
+	d.PutRollout(r)
+	d.ForgetExcessRollouts(&d.Rollouts, r.Group)
+}

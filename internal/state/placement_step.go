@@ -43,10 +43,9 @@ type StepRun struct {
 	CutBy  string    `json:"cut_by,omitempty"`
 }
 
-// Step returns the reported state of the step handler, or nil if it is missing or outdated. It becomes outdated when an
-// older release stores a save without updating it.
+// Step returns the reported state of the step handler, or nil. The receiver may be nil.
 func (c *Checkpoint) Step() *Step {
-	if c == nil || c.StoredStep == nil || c.StoredStep.Token != c.Token || c.StoredStep.Sequence != c.Sequence {
+	if c == nil {
 		return nil
 	}
 	return c.StoredStep

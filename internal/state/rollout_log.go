@@ -268,20 +268,9 @@ func (d *Draft) ForgetRollout(t *Rollouts, r *Rollout) {
 	delete(d.editedLogs, r.logName())
 }
 
-// ForgetExcessRollouts deletes a group's oldest rollout if the table has more than RolloutsKept. It also deletes a log
-// that an older release has left without its rollout.
+// ForgetExcessRollouts deletes a group's oldest rollout if the table has more than RolloutsKept.
 func (d *Draft) ForgetExcessRollouts(t *Rollouts, group string) {
 	if all := slices.Collect(t.Of(group)); len(all) > RolloutsKept {
 		d.ForgetRollout(t, all[RolloutsKept])
-	}
-	known := map[uint64]bool{}
-	for _, r := range slices.AppendSeq(slices.Collect(d.Rollouts.Of(group)), d.WatchedRollouts.Of(group)) {
-		known[r.Number] = true
-	}
-	for name, l := range d.RolloutLogs.All(group) {
-		if !known[l.Number] {
-			put(d, &d.RolloutLogs, name, nil)
-			return
-		}
 	}
 }

@@ -172,6 +172,7 @@ func (s *State) Load(records map[string][]byte) (err error) {
 		add(s)
 	}
 	s.migrateCrashCounts()
+	s.migratePlacedWork()
 	s.migrateAlarms()
 	s.migrateIncidents()
 	return err

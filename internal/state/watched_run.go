@@ -127,24 +127,15 @@ func (p *Peer) OpenRuns() RunSet {
 	}
 	return RunSet{
 		Process: model.Process{ID: p.ID, Incarnation: p.Incarnation}, Group: p.Group, Version: p.Version(),
-		Subscriptions: subs, Starts: p.runStarts(), Waits: p.Waits,
+		Subscriptions: subs, Starts: p.RunStarts, Waits: p.Waits,
 	}
 }
 
-func (p *Peer) runStarts() RunStarts {
-	if first := p.RunStarts.First; first.Before(p.FirstSeen) ||
-		// An older release wrote the record, and did not update RunStarts.
-		len(p.Earlier) > 0 && first.Before(p.StartedAt) {
-		return RunStarts{First: model.Later(p.FirstSeen, p.StartedAt).UTC()}
-	}
-	return p.RunStarts
-}
 
 // RunStartOf returns when a watched worker began to run one of the subscriptions that it serves.
 func (p *Peer) RunStartOf(sub string) time.Time {
-	starts := p.runStarts()
-	if len(starts.Later) == 0 {
-		return starts.First
+	if len(p.RunStarts.Later) == 0 {
+		return p.RunStarts.First
 	}
 	position := 0
 	for _, other := range p.Serves {
@@ -152,7 +143,7 @@ func (p *Peer) RunStartOf(sub string) time.Time {
 			position++
 		}
 	}
-	return starts.at(position)
+	return p.RunStarts.at(position)
 }
 
 // RecordRunSet adds ended runs to the history.

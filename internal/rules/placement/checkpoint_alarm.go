@@ -53,29 +53,15 @@ func (o *placementUpdate) updateUnsavedAlarm() {
 	switch {
 	case a == nil:
 	case o.d.Checkpoints.Get(o.Name()) != nil:
-		endCheckpointAlarm(o.d, o.Name(), a.Kind, "saved")
+		o.d.EndCheckpointAlarm(o.Name(), a.Kind, "saved")
 	case o.Pause != nil:
-		endCheckpointAlarm(o.d, o.Name(), a.Kind, "paused")
+		o.d.EndCheckpointAlarm(o.Name(), a.Kind, "paused")
 	case !o.wanted || o.workload.WatchOnly,
 		o.Token != a.Token && o.r.roomForCheckpoint(o.d, o.Group, nil) == nil: // the refused value is gone with its run
-		endCheckpointAlarm(o.d, o.Name(), a.Kind, "retired")
+		o.d.EndCheckpointAlarm(o.Name(), a.Kind, "retired")
 	}
 }
 
-// endCheckpointAlarm schedules the end of an alarm. AnnounceCheckpointAlarms emits the event, so that many ends can
-// share one.
-func endCheckpointAlarm(d *state.Draft, name string, kind model.EventType, reason string) {
-	switch a := d.CheckpointAlarms.Of(name, kind); {
-	case a == nil:
-	case a.Raised:
-		ending := *a
-		ending.End = reason
-		ending.Due = d.Now.UTC()
-		d.PutCheckpointAlarm(a.Name(), &ending)
-	default:
-		d.PutCheckpointAlarm(a.Name(), nil)
-	}
-}
 
 // AcceptRewinds ends the alarm subscription.rewound for subscriptions that are to continue from their older
 // checkpoints. It returns those that did not fit into the ledger entry.
@@ -84,7 +70,7 @@ func AcceptRewinds(d *state.Draft, group string, subs []string) (rest []string) 
 		if i > 0 && d.HalfFull() {
 			return subs[i:]
 		}
-		endCheckpointAlarm(d, state.Name(group, sub), model.EventSubscriptionRewound, "accepted")
+		d.EndCheckpointAlarm(state.Name(group, sub), model.EventSubscriptionRewound, "accepted")
 	}
 	return nil
 }

@@ -117,10 +117,7 @@ func archiveBeforeRollout(d *state.Draft, x *state.Placement, old, c *state.Chec
 	}
 	c.Rollout = r.Number
 	old = cmp.Or(old, &state.Checkpoint{Group: x.Group, Subscription: x.Subscription})
-	// Older releases do not set c.Rollout. A value that a worker saved after the rollout's end was written by the new
-	// version itself.
-	isOwn := old.SavedBy != "" && !r.EndedAt.IsZero() && old.SavedAt.After(r.EndedAt)
-	if hasOldVersion := len(r.From) > 0 || r.Unlabelled(); !isOwn && (old.Value != "" || hasOldVersion) {
+	if hasOldVersion := len(r.From) > 0 || r.Unlabelled(); old.Value != "" || hasOldVersion {
 		f := formerOf(old, model.LostByRollout)
 		f.Rollout = r.Number
 		archiveCheckpoint(d, f)

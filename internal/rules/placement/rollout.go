@@ -72,7 +72,7 @@ func applyFleetChangeToRollout(d *state.Draft, c state.FleetChange) {
 func rolloutBegunBy(d *state.Draft, c state.FleetChange) *state.Rollout {
 	current := d.Rollouts.Current(c.Group)
 	if c.Before == nil && c.After == nil {
-		return unrecordedRollout(d, c.Group)
+		return nil
 	}
 	knows := func(version string) bool {
 		return current != nil && (current.Version == version || slices.Contains(current.From, version))
@@ -151,30 +151,12 @@ func startedSince(d *state.Draft, f *state.Fleet) bool {
 	return false
 }
 
-// unrecordedRollout finds a rollout that began under an older release, which kept no record of rollouts.
-func unrecordedRollout(d *state.Draft, group string) *state.Rollout {
-	f := d.Fleets.Get(group)
-	if f == nil || f.MixedSince.IsZero() || d.Rollouts.Current(group) != nil {
-		return nil
-	}
-	if r := d.Rollouts.Newest(group); r != nil && !r.EndedAt.Before(f.MixedSince) {
-		return nil
-	}
-	from := slices.Collect(d.Peers.Versions(group))
-	from = slices.DeleteFunc(from, func(v string) bool { return v == f.NewestVersion })
-	from = from[:min(len(from), state.MaxFrom)]
-	return &state.Rollout{Group: group, NewVersion: failures.NewVersion{Version: f.NewestVersion}, From: from}
-}
 
 func beginRollout(d *state.Draft, r *state.Rollout) {
 	if current := d.Rollouts.Current(r.Group); current != nil {
 		endRollout(d, current, state.RolloutAbandoned)
 	}
-	r.Number = d.Number
-	r.BeganAt = d.Now.UTC()
-	r.MovedAt = r.BeganAt
-	d.PutRollout(r)
-	d.ForgetExcessRollouts(&d.Rollouts, r.Group)
+	d.BeginRollout(r)
 }
 
 func endRollout(d *state.Draft, current *state.Rollout, end state.RolloutEnd) {
