@@ -28,7 +28,13 @@ describe() {
 	celery) from=PyPI inputs=(test/e2e/testdata/celery/requirements.txt) && recipe=(venv "${inputs[0]}") ;;
 	psycopg) from=PyPI inputs=(test/load/testdata/steps/requirements.txt) && recipe=(venv "${inputs[0]}") ;;
 	pika) from=PyPI inputs=(internal/amqpbus/testdata/requirements.txt) && recipe=(venv "${inputs[0]}") ;;
-	eventsource) from="PyPI, and conda-forge" recipe=(eventsource "$(<.python-version)") inputs=("$requirements"-*.txt) ;;
+	newest-python)
+		from="PyPI, and conda-forge" inputs=("$requirements-dev.txt") && recipe=(venv_of 3.15 "${inputs[0]}")
+		;;
+	eventsource) # it uses orjson, whose wheels for Python 3.15 need glibc 2.39, so .python-version stays at 3.14
+		from="PyPI, and conda-forge" inputs=("$requirements"-*.txt)
+		recipe=(venv_of "$(<.python-version)" "$requirements-eventsource.txt")
+		;;
 	generators/python)
 		from=PyPI recipe=(python_generator "$(python3 --version)") inputs=(test/e2e/clients/python/requirements.txt)
 		;;
@@ -46,7 +52,7 @@ describe() {
 	rabbitmq) from=conda-forge recipe=(conda rabbitmq-server=4.2.5) ;;
 	kubernetes) from=conda-forge recipe=(conda kubernetes-server=1.34.3 etcd) ;;
 	kubernetes-tools) from=conda-forge recipe=(conda kubernetes-client=1.34.3 kubernetes-helm=4) ;;
-	goreleaser) from=conda-forge recipe=(conda goreleaser=2.11.2) ;;
+	goreleaser) from=conda-forge recipe=(conda goreleaser=2.11.2) ;; # its newest; the makers' own takes too long to compile
 	actionlint) from=conda-forge recipe=(conda actionlint=1.7.12) ;;
 	*) return 1 ;;
 	esac
@@ -102,10 +108,10 @@ venv() {
 	pip_install "$out/bin/python" --no-compile -r "$1"
 }
 
-# eventsource VERSION needs that Python: eventsource-py uses orjson, whose wheels for Python 3.15 need glibc 2.39.
-eventsource() {
-	"python$1" -m venv "$out" 2>/dev/null || { rm -rf "$out" && conda "python=$1" pip; }
-	pip_install "$out/bin/python" --no-compile -r clients/python/requirements-eventsource.txt
+# venv_of VERSION REQUIREMENTS takes that Python from conda-forge if the machine lacks it.
+venv_of() {
+	(cd / && "python$1" -m venv "$out" 2>/dev/null) || { rm -rf "$out" && conda "python=$1" pip; }
+	pip_install "$out/bin/python" --no-compile -r "$2"
 }
 
 python_generator() { pip_install python3 --target "$out" -r test/e2e/clients/python/requirements.txt; }

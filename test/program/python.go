@@ -27,6 +27,12 @@ func ToolsPython(tb testing.TB) string {
 	return Built(tb, "python/bin/python")
 }
 
+// NewestPython returns the newest version of Python, with pytest, or leaves the test out.
+func NewestPython(tb testing.TB) string {
+	tb.Helper()
+	return Built(tb, "newest-python/bin/python")
+}
+
 // EventsourcePython returns the Python that also has eventsource-py, or leaves the test out.
 func EventsourcePython(tb testing.TB) string {
 	tb.Helper()

@@ -58,7 +58,7 @@ func isLeftToCore(t test) bool {
 // core is what CI runs after the gate and the linters, whatever has changed. Other tiers have its tests too.
 func core() tier {
 	return tier{
-		name: "core", needs: compatNeeds + " pgbouncer rabbitmq chromium-headless-shell",
+		name: "core", needs: compatNeeds + " pgbouncer rabbitmq chromium-headless-shell newest-python",
 		stages: []stage{
 			{
 				name: "troubles", packages: "./test/sim", cached: true,

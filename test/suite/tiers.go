@@ -104,7 +104,8 @@ func tiers() []tier {
 			"procps curl haproxy nginx prometheus amqp-tools pika celery consul kafka zookeeper etcd kubernetes " +
 			"eventsource"
 		clients = "nodejs npm default-jdk-headless maven libpostgresql-jdbc-java openssl curl postgresql " +
-			"haproxy procps consul node python eventsource generators/python generators/typescript baseline"
+			"haproxy procps consul node python newest-python eventsource generators/python generators/typescript " +
+			"baseline"
 		browser = "chromium-headless-shell curl consul nodejs npm issuer"
 	)
 	return []tier{

@@ -5,8 +5,8 @@ go 1.27.0
 tool github.com/CycloneDX/cyclonedx-gomod/cmd/cyclonedx-gomod
 
 require (
-	github.com/CycloneDX/cyclonedx-go v0.9.3
-	github.com/coreos/go-systemd/v22 v22.7.0
+	github.com/CycloneDX/cyclonedx-go v0.12.0
+	github.com/coreos/go-systemd/v22 v22.8.0
 )
 
 require (

@@ -16,15 +16,25 @@ import (
 
 const pythonPackage = root + "/clients/python"
 
-// The tier compat runs the tests that need a released service.
 func TestThePythonPackagePassesItsOwnTests(t *testing.T) {
 	t.Parallel()
+	runPythonTests(t, program.NewestPython(t))
+}
+
+func TestThePythonPackageWorksOnItsOldestPython(t *testing.T) {
+	t.Parallel()
+	runPythonTests(t, program.ToolsPython(t))
+}
+
+// runPythonTests leaves out the tests that need eventsource-py or a released service.
+func runPythonTests(t *testing.T, python string) {
+	t.Helper()
 	args := []string{"-n", "5", "--dist", "worksteal"}
 	if timed.On() {
 		args = []string{"-m", "timed"}
 	}
 	args = append(args, "--ignore=tests/eventsource_py", "--ignore=tests/test_released.py")
-	program.Pytest(t, program.ToolsPython(t), args...)
+	program.Pytest(t, python, args...)
 }
 
 func TestThePythonPackageWorksWithEventsource(t *testing.T) {
