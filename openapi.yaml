@@ -2559,8 +2559,8 @@ paths:
 
         1. Make up a new `instance_id`, and request all subscriptions in the event's `uncovered` at once.
         2. With the outcome `wait`, repeat the request after a second. The replacement holds nothing meanwhile. With
-           `exit`, it is not needed. Retry a failed request, also a 404 from an older leader, for `start_within_seconds`,
-           and start nothing without the outcome `start`.
+           `exit`, it is not needed. Retry a failed request for `start_within_seconds`, and start nothing without the
+           outcome `start`.
         3. With `start`, run the `subscriptions` of the response, which may be fewer than you requested. Send heartbeats
            over HTTP at once, with those subscriptions and `"replacement": true`, as often as `next_heartbeat_seconds` says.
         4. When a heartbeat's response has `lost`, announce a shutdown with the intent `preemption`, stop all work, and

@@ -5193,8 +5193,8 @@ type ClientInterface interface {
 	//
 	// 1. Make up a new `instance_id`, and request all subscriptions in the event's `uncovered` at once.
 	// 2. With the outcome `wait`, repeat the request after a second. The replacement holds nothing meanwhile. With
-	//    `exit`, it is not needed. Retry a failed request, also a 404 from an older leader, for `start_within_seconds`,
-	//    and start nothing without the outcome `start`.
+	//    `exit`, it is not needed. Retry a failed request for `start_within_seconds`, and start nothing without the
+	//    outcome `start`.
 	// 3. With `start`, run the `subscriptions` of the response, which may be fewer than you requested. Send heartbeats
 	//    over HTTP at once, with those subscriptions and `"replacement": true`, as often as `next_heartbeat_seconds` says.
 	// 4. When a heartbeat's response has `lost`, announce a shutdown with the intent `preemption`, stop all work, and
@@ -5220,8 +5220,8 @@ type ClientInterface interface {
 	//
 	// 1. Make up a new `instance_id`, and request all subscriptions in the event's `uncovered` at once.
 	// 2. With the outcome `wait`, repeat the request after a second. The replacement holds nothing meanwhile. With
-	//    `exit`, it is not needed. Retry a failed request, also a 404 from an older leader, for `start_within_seconds`,
-	//    and start nothing without the outcome `start`.
+	//    `exit`, it is not needed. Retry a failed request for `start_within_seconds`, and start nothing without the
+	//    outcome `start`.
 	// 3. With `start`, run the `subscriptions` of the response, which may be fewer than you requested. Send heartbeats
 	//    over HTTP at once, with those subscriptions and `"replacement": true`, as often as `next_heartbeat_seconds` says.
 	// 4. When a heartbeat's response has `lost`, announce a shutdown with the intent `preemption`, stop all work, and
@@ -7326,8 +7326,8 @@ func (c *Client) ApplyPlan(ctx context.Context, id IDPath, reqEditors ...Request
 //
 //  1. Make up a new `instance_id`, and request all subscriptions in the event's `uncovered` at once.
 //  2. With the outcome `wait`, repeat the request after a second. The replacement holds nothing meanwhile. With
-//     `exit`, it is not needed. Retry a failed request, also a 404 from an older leader, for `start_within_seconds`,
-//     and start nothing without the outcome `start`.
+//     `exit`, it is not needed. Retry a failed request for `start_within_seconds`, and start nothing without the
+//     outcome `start`.
 //  3. With `start`, run the `subscriptions` of the response, which may be fewer than you requested. Send heartbeats
 //     over HTTP at once, with those subscriptions and `"replacement": true`, as often as `next_heartbeat_seconds` says.
 //  4. When a heartbeat's response has `lost`, announce a shutdown with the intent `preemption`, stop all work, and
@@ -7363,8 +7363,8 @@ func (c *Client) RequestReplacementWithBody(ctx context.Context, contentType str
 //
 //  1. Make up a new `instance_id`, and request all subscriptions in the event's `uncovered` at once.
 //  2. With the outcome `wait`, repeat the request after a second. The replacement holds nothing meanwhile. With
-//     `exit`, it is not needed. Retry a failed request, also a 404 from an older leader, for `start_within_seconds`,
-//     and start nothing without the outcome `start`.
+//     `exit`, it is not needed. Retry a failed request for `start_within_seconds`, and start nothing without the
+//     outcome `start`.
 //  3. With `start`, run the `subscriptions` of the response, which may be fewer than you requested. Send heartbeats
 //     over HTTP at once, with those subscriptions and `"replacement": true`, as often as `next_heartbeat_seconds` says.
 //  4. When a heartbeat's response has `lost`, announce a shutdown with the intent `preemption`, stop all work, and
@@ -15519,8 +15519,8 @@ type ClientWithResponsesInterface interface {
 	//
 	// 1. Make up a new `instance_id`, and request all subscriptions in the event's `uncovered` at once.
 	// 2. With the outcome `wait`, repeat the request after a second. The replacement holds nothing meanwhile. With
-	//    `exit`, it is not needed. Retry a failed request, also a 404 from an older leader, for `start_within_seconds`,
-	//    and start nothing without the outcome `start`.
+	//    `exit`, it is not needed. Retry a failed request for `start_within_seconds`, and start nothing without the
+	//    outcome `start`.
 	// 3. With `start`, run the `subscriptions` of the response, which may be fewer than you requested. Send heartbeats
 	//    over HTTP at once, with those subscriptions and `"replacement": true`, as often as `next_heartbeat_seconds` says.
 	// 4. When a heartbeat's response has `lost`, announce a shutdown with the intent `preemption`, stop all work, and
@@ -15546,8 +15546,8 @@ type ClientWithResponsesInterface interface {
 	//
 	// 1. Make up a new `instance_id`, and request all subscriptions in the event's `uncovered` at once.
 	// 2. With the outcome `wait`, repeat the request after a second. The replacement holds nothing meanwhile. With
-	//    `exit`, it is not needed. Retry a failed request, also a 404 from an older leader, for `start_within_seconds`,
-	//    and start nothing without the outcome `start`.
+	//    `exit`, it is not needed. Retry a failed request for `start_within_seconds`, and start nothing without the
+	//    outcome `start`.
 	// 3. With `start`, run the `subscriptions` of the response, which may be fewer than you requested. Send heartbeats
 	//    over HTTP at once, with those subscriptions and `"replacement": true`, as often as `next_heartbeat_seconds` says.
 	// 4. When a heartbeat's response has `lost`, announce a shutdown with the intent `preemption`, stop all work, and
@@ -29987,8 +29987,8 @@ func (c *ClientWithResponses) ApplyPlanWithResponse(ctx context.Context, id IDPa
 //
 //  1. Make up a new `instance_id`, and request all subscriptions in the event's `uncovered` at once.
 //  2. With the outcome `wait`, repeat the request after a second. The replacement holds nothing meanwhile. With
-//     `exit`, it is not needed. Retry a failed request, also a 404 from an older leader, for `start_within_seconds`,
-//     and start nothing without the outcome `start`.
+//     `exit`, it is not needed. Retry a failed request for `start_within_seconds`, and start nothing without the
+//     outcome `start`.
 //  3. With `start`, run the `subscriptions` of the response, which may be fewer than you requested. Send heartbeats
 //     over HTTP at once, with those subscriptions and `"replacement": true`, as often as `next_heartbeat_seconds` says.
 //  4. When a heartbeat's response has `lost`, announce a shutdown with the intent `preemption`, stop all work, and
@@ -30020,8 +30020,8 @@ func (c *ClientWithResponses) RequestReplacementWithBodyWithResponse(ctx context
 //
 //  1. Make up a new `instance_id`, and request all subscriptions in the event's `uncovered` at once.
 //  2. With the outcome `wait`, repeat the request after a second. The replacement holds nothing meanwhile. With
-//     `exit`, it is not needed. Retry a failed request, also a 404 from an older leader, for `start_within_seconds`,
-//     and start nothing without the outcome `start`.
+//     `exit`, it is not needed. Retry a failed request for `start_within_seconds`, and start nothing without the
+//     outcome `start`.
 //  3. With `start`, run the `subscriptions` of the response, which may be fewer than you requested. Send heartbeats
 //     over HTTP at once, with those subscriptions and `"replacement": true`, as often as `next_heartbeat_seconds` says.
 //  4. When a heartbeat's response has `lost`, announce a shutdown with the intent `preemption`, stop all work, and

@@ -3,7 +3,6 @@ package cli
 import (
 	"cmp"
 	"context"
-	"errors"
 	"net/url"
 	"slices"
 	"strconv"
@@ -148,8 +147,6 @@ func rolloutsCommand(s *streams) *cobra.Command {
 	})
 }
 
-var errOlderService = errors.New("the service is older than this command; upgrade the service first")
-
 func fetchRollouts(ctx context.Context, client *clientFlags, names []string) ([]groupRollout, error) {
 	groups, err := getAllOf[rest.GroupSummary](ctx, client, "/v1/groups", url.Values{"with_rollouts": {"true"}}, names)
 	if err != nil {
@@ -159,10 +156,7 @@ func fetchRollouts(ctx context.Context, client *clientFlags, names []string) ([]
 	all := []groupRollout{}
 	for i := range groups {
 		g := &groups[i].value
-		if g.Rollouts == nil {
-			return nil, errOlderService
-		}
-		for _, r := range *g.Rollouts {
+		for _, r := range wire.Value(g.Rollouts) {
 			all = append(all, groupRollout{g.Group, r})
 		}
 	}

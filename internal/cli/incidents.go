@@ -15,6 +15,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/client/rest"
 	"github.com/coordsvc/coordsvc/internal/model/spelling"
+	"github.com/coordsvc/coordsvc/internal/model/wire"
 	"github.com/coordsvc/coordsvc/internal/rules/incidents"
 )
 
@@ -183,17 +184,15 @@ func printReliability(ctx context.Context, client *clientFlags, groups []string,
 	rows := table{{"GROUP", "SINCE", "INCIDENTS", "MEDIAN DURATION", "WITHOUT AN OUTAGE"}}
 	for i := range all {
 		g := &all[i].value
-		if g.Reliability == nil {
-			return errOlderService
-		}
+		r := wire.Value(g.Reliability)
 		var median, share string
-		if seconds := g.Reliability.MedianDurationSeconds; seconds != nil {
+		if seconds := r.MedianDurationSeconds; seconds != nil {
 			median = lengthText(*seconds)
 		}
-		if g.Reliability.ShareWithoutOutage != nil {
-			share = spelling.Percent(*g.Reliability.ShareWithoutOutage)
+		if r.ShareWithoutOutage != nil {
+			share = spelling.Percent(*r.ShareWithoutOutage)
 		}
-		rows = append(rows, []any{g.Group, timestamp(&g.Reliability.Since), g.Reliability.Incidents, median, share})
+		rows = append(rows, []any{g.Group, timestamp(&r.Since), r.Incidents, median, share})
 	}
 	client.printf("%s", rows)
 	return client.printJSON(map[string]any{"items": all})

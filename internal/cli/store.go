@@ -36,7 +36,7 @@ func storeSchemaCommand(s *streams) *cobra.Command {
 func storeFoldCommand(s *streams) *cobra.Command {
 	flags := settings.NewFlags(s.environ)
 	cmd := &cobra.Command{
-		Use: "fold", Short: "Prepare the embedded store of a killed service for a rollback", Args: cobra.NoArgs,
+		Use: "fold", Short: "Fold the log of a stopped service's embedded store", Args: cobra.NoArgs,
 		Example: "  coordsvc store fold --data-dir ./coordsvc-data",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			config, err := s.load(flags)
@@ -50,9 +50,9 @@ func storeFoldCommand(s *streams) *cobra.Command {
 			return nil
 		},
 	}
-	flags.RegisterHidden(cmd, `Fold the embedded store's log into its records, as a clean stop does. Until then, the last release
-refuses the file of a service that has crashed or was killed. Run it as the service's user, and give
-the store's settings as for serve.`)
+	flags.RegisterHidden(cmd, `Fold the embedded store's log into its records, as a clean stop does. The next start reads a log that
+is not folded too, so no data depends on this. Run it as the service's user, and give the store's
+settings as for serve.`)
 	return cmd
 }
 

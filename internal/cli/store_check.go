@@ -15,11 +15,6 @@ import (
 	"github.com/coordsvc/coordsvc/internal/ledger"
 )
 
-const foldAdvice = `%s opens the embedded store only after a clean stop.
-  After a crash or a kill, it refuses the file and advises moving it away. Don't, because that loses all data.
-  Run ` + "`coordsvc store fold`" + ` with this version instead.
-`
-
 func storeCheckCommand(s *streams) *cobra.Command {
 	var commit string
 	client := &clientFlags{streams: s}
@@ -36,12 +31,9 @@ serve's store settings instead.`,
 				return usageError("--for: %q is not the last release; this version can be rolled back only to %s",
 					commit, app.LastRelease())
 			}
-			lacks, mayNeedFold, err := findLacks(cmd.Context(), client, stopped)
+			lacks, err := findLacks(cmd.Context(), client, stopped)
 			if err != nil {
 				return err
-			}
-			if mayNeedFold {
-				client.printf(foldAdvice, app.LastRelease())
 			}
 			return printLacks(client, lacks)
 		},
@@ -61,28 +53,23 @@ func isLastRelease(commit string) bool {
 	return strings.HasPrefix(commit, app.LastRelease()) || commit == app.LastRelease()[:shortest]
 }
 
-// findLacks also reports whether a service runs on the embedded store. Reading a stopped one folds its log.
-func findLacks(
-	ctx context.Context, client *clientFlags, stopped *settings.Flags,
-) (lacks []app.UnsupportedFeature, mayNeedFold bool, err error) {
+func findLacks(ctx context.Context, client *clientFlags, stopped *settings.Flags) ([]app.UnsupportedFeature, error) {
 	if stopped.AnyGiven() && client.server == "" {
 		config, err := client.streams.load(stopped)
 		if err != nil {
-			return nil, false, err
+			return nil, err
 		}
-		lacks, err = app.CheckStore(ctx, config.Options)
-		return lacks, false, err
+		return app.CheckStore(ctx, config.Options)
 	}
 	var b *ledger.Backup
-	err = downloadBackup(ctx, client, func(body io.Reader) (err error) {
+	err := downloadBackup(ctx, client, func(body io.Reader) (err error) {
 		b, err = ledger.ReadBackup(body)
 		return err
 	})
 	if err != nil {
-		return nil, false, err
+		return nil, err
 	}
-	lacks, err = app.CheckBackup(ctx, b)
-	return lacks, b.Store == app.StoreEmbedded, err
+	return app.CheckBackup(ctx, b)
 }
 
 func printLacks(client *clientFlags, lacks []app.UnsupportedFeature) error {

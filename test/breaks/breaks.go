@@ -5,6 +5,8 @@ package breaks
 import (
 	"bytes"
 	_ "embed"
+	"errors"
+	"io"
 	"slices"
 	"strings"
 	"testing"
@@ -26,7 +28,9 @@ func readList(tb testing.TB) (list []entry) {
 	tb.Helper()
 	decoder := yaml.NewDecoder(bytes.NewReader(listText))
 	decoder.KnownFields(true)
-	require.NoError(tb, decoder.Decode(&list), "test/breaks/breaks.yaml")
+	if err := decoder.Decode(&list); !errors.Is(err, io.EOF) { // after a release, the file has only its comment
+		require.NoError(tb, err, "test/breaks/breaks.yaml")
+	}
 	return list
 }
 

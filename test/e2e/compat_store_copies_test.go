@@ -37,6 +37,17 @@ type storeCopy struct {
 	save, load func(file string)
 	// crowd leaves the store little room. It is nil if the engine cannot change its limit while it runs.
 	crowd func()
+	// hasLog is true if a clean stop folds a log into the records.
+	hasLog bool
+}
+
+// leave ends the service whose store is recorded. It leaves a log unfolded, and otherwise releases the lease.
+func (c storeCopy) leave(s *service) {
+	if c.hasLog {
+		s.kill()
+	} else {
+		s.terminate()
+	}
 }
 
 func embeddedCopy(t *testing.T, _ program.Release) storeCopy {
@@ -47,9 +58,10 @@ func embeddedCopy(t *testing.T, _ program.Release) storeCopy {
 		require.NoError(t, err, "%s", out)
 	}
 	return storeCopy{
-		flags: []string{"--data-dir", dir},
-		save:  func(file string) { tar("-czf", file) },
-		load:  func(file string) { tar("-xzf", file) },
+		flags:  []string{"--data-dir", dir},
+		save:   func(file string) { tar("-czf", file) },
+		load:   func(file string) { tar("-xzf", file) },
+		hasLog: true,
 	}
 }
 
@@ -219,6 +231,7 @@ func redisCopy(t *testing.T, _ program.Release) storeCopy {
 	return storeCopy{
 		flags: flags,
 		save: func(file string) {
+			require.NoError(t, client.ConfigSet(t.Context(), "maxmemory", "0").Err()) // it undoes crowd
 			fields, err := client.HGetAll(t.Context(), key).Result()
 			require.NoError(t, err)
 			exported := map[string][]byte{}

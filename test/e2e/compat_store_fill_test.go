@@ -182,6 +182,9 @@ func contents(s *service, writer program.Release) map[string][]object {
 	if writer.AtLeast(program.Format8) {
 		all["alarmed work"] = alarmedWork(s)
 	}
+	if writer.AtLeast(program.Format9) {
+		all["incidents"] = incidentContents(s)
+	}
 	for list, fields := range lists {
 		for _, item := range items(s.t, s.get("/v1/"+list)) {
 			// The failing rollout leaves a subscription dropped, which becomes an orphan an hour later.
@@ -190,13 +193,6 @@ func contents(s *service, writer program.Release) map[string][]object {
 			}
 		}
 		require.NotEmpty(s.t, all[list], list)
-	}
-	for _, record := range all["audit"] { // the release has no labels
-		changes, _ := record["changes"].([]any)
-		for _, change := range changes {
-			fields, _ := change.(map[string]any)
-			delete(fields, "label")
-		}
 	}
 	return withoutJobRuns(all)
 }
@@ -218,6 +214,9 @@ func only(s *service, item object, fields string) object {
 	for field := range strings.FieldsSeq(fields) {
 		require.Contains(s.t, item, field)
 		kept[field] = item[field]
+	}
+	for _, change := range asList(kept["changes"]) { // up to format 8, the changes in the audit have no labels
+		delete(change.(object), "label")
 	}
 	return kept
 }

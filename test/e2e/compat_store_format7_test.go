@@ -32,9 +32,8 @@ func fillLostGroup(s *service) {
 		"heartbeat_timeout_seconds": 5, "min_workers": 0,
 	})
 	s.beat("last", object{"group": "lost", "incarnation": "1", "subscriptions": []string{"cleanup"}})
-	eventually(s.t, "the orphan is dismissed, and the chat's webhook is broken", func() bool {
-		return !s.get(fmt.Sprint("/v1/webhooks/", hook["id"]))["enabled"].(bool) &&
-			s.get("/v1/orphans?group=lost&state=open")["total"] == 0.0
+	eventually(s.t, "the chat's webhook is broken", func() bool {
+		return !s.get(fmt.Sprint("/v1/webhooks/", hook["id"]))["enabled"].(bool)
 	})
 }
 

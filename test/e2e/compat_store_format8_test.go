@@ -253,7 +253,8 @@ func fillServiceAlarms(t *testing.T, store storeCopy, build string, flags []stri
 		"subscription.overdue", "subscription.stuck", "subscription.understaffed", "subscription.rollout_failing",
 		"subscription.rewound", "subscription.unsaved", "detection.suspended", "webhook.broken",
 	})
-	s.terminate()
+	fillRunningJob(s)
+	store.leave(s)
 }
 
 // alarmedWork leaves out the alarms that time ends, such as subscription.rewound and those of the service.

@@ -133,6 +133,9 @@ func continueAll(s *service, writer program.Release) {
 	if writer.AtLeast(program.Format8) {
 		continueAlarmedWork(s)
 	}
+	if writer.AtLeast(program.Format9) {
+		continueIncidents(s)
+	}
 }
 
 func TestCompatReleasedBackup(t *testing.T) {

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"maps"
 	"net/http"
-	"os/exec"
 	"regexp"
 	"slices"
 	"strings"
@@ -194,20 +193,13 @@ func TestCompatRollbackKeepsTheStoredData(t *testing.T) {
 	reopen(s, store, binary, program.Baseline())
 }
 
-func TestCompatRollbackAfterAKillNeedsAFold(t *testing.T) {
+func TestCompatRollbackAfterAKill(t *testing.T) {
 	t.Parallel()
-	dir, release := t.TempDir(), program.BaselineCoordsvc(t)
+	dir := t.TempDir()
 	s := serve(t, dir)
 	s.call(http.StatusOK, http.MethodPut, "/v1/workloads/mail", object{"subscriptions": []string{"outbox"}})
-	assert.Contains(t, checkRollback(s).out, "coordsvc store fold")
 	s.kill()
-	check := []string{"store", "check", "--for", program.Baseline().Previous().Commit(), "--data-dir", dir}
-	refusal, err := exec.CommandContext(t.Context(), release, check...).CombinedOutput()
-	require.Error(t, err)
-	assert.Contains(t, string(refusal), "its format is unknown")
-
-	output(t, binary, "store", "fold", "--data-dir", dir)
-	s, err = tryServeWith(t, release, nil, dir)
+	s, err := tryServeWith(t, program.BaselineCoordsvc(t), nil, dir)
 	require.NoError(t, err)
 	assert.Equal(t, []any{"outbox"}, s.get("/v1/workloads/mail")["subscriptions"])
 }

@@ -27,6 +27,8 @@ const (
 	Format7
 	// Format8 added jobs, replacements, named webhooks, sources and min_workers.
 	Format8
+	// Format9 added incidents, daily totals, messages, max_behind, and the embedded store's log.
+	Format9
 )
 
 // Baseline returns the newest release. Programs that were written for it must keep working, and users may roll back to

@@ -1,8 +1,6 @@
 package settings
 
 import (
-	"strings"
-
 	"github.com/coordsvc/coordsvc/internal/app"
 	"github.com/coordsvc/coordsvc/internal/bus"
 	"github.com/coordsvc/coordsvc/internal/cli/parse"
@@ -53,16 +51,6 @@ func busSettings() []*setting {
 	}
 }
 
-// busSettingFor returns the setting that is meant by an unknown name such as AMQP_URL or amqp_exchange, or nil.
-func busSettingFor(unknown string) *setting {
-	rest, isAMQP := strings.CutPrefix(strings.ToLower(unknown), "amqp_")
-	for _, s := range busSettings() {
-		if isAMQP && s.key() == "bus_"+strings.Replace(rest, "exchange", "prefix", 1) {
-			return s
-		}
-	}
-	return nil
-}
 
 func parseBindings(replies bool) func(string) ([]bus.Binding, error) {
 	return func(list string) (bindings []bus.Binding, err error) {

@@ -130,9 +130,7 @@ func (l *loader) unknownVariable(variable string, known []string) {
 	family, _, _ := strings.Cut(stem, "_")
 	hint := spelling.DidYouMean(variable, known)
 	meant := cmp.Or(spelling.NearMiss(stem, stems), spelling.SameExceptStyle(stem+"_FILE", stems))
-	if s := busSettingFor(stem); s != nil { // if it were ignored, the service would start without its bus
-		hint = "; use " + s.env()
-	} else if meant != "" {
+	if meant != "" {
 		hint = "; did you mean " + EnvPrefix + meant + "?"
 	} else if !slices.ContainsFunc(stems, func(s string) bool { return strings.HasPrefix(s, family+"_") }) {
 		l.warnings = append(l.warnings, variable+" is ignored: there is no such setting"+hint)
@@ -174,9 +172,6 @@ func (l *loader) fromFile(path string, result *Config) {
 		name, known := keys[key]
 		if !known {
 			hint := spelling.DidYouMean(key, slices.Collect(maps.Keys(keys)))
-			if s := busSettingFor(key); s != nil {
-				hint = "; use " + s.key()
-			}
 			l.faults = append(l.faults, fmt.Sprintf("%s: there is no such setting%s", g, hint))
 			continue
 		}
