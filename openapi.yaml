@@ -5795,8 +5795,8 @@ components:
           type: number
           format: double
           description: |
-            The longest time for which a subscription did not run since `version` appeared, including gaps that have not
-            ended.
+            The longest time for which a subscription did not run in the rollout of `version`, or in the one that was
+            undone to it, including gaps that have not ended. Without such a rollout, it counts since `version` appeared.
         longest_overlap_seconds:
           type: number
           format: double
@@ -5804,7 +5804,7 @@ components:
         steps: {type: integer, description: 'How many subscriptions are steps, apart from the paused ones. Absent for none.'}
         stepped: {type: integer, description: "How many of those had their last success on `version`."}
         waiting_for: {type: string, description: "One thing that the rollout is still waiting for, as text for people."}
-        crashes: {type: integer, minimum: 0, description: 'How many processes have crashed in the newest rollout of `version`. Absent for none.'}
+        crashes: {type: integer, minimum: 0, description: 'How many processes have crashed in the newest rollout of `version`, and in the hour after it. Absent for none.'}
         untested: {type: boolean, description: 'True if `version` has not run, because the group is an idle job or has scaled to zero.'}
         watched: {type: boolean, description: "True if the group's work is watched rather than placed."}
         dashboard_url: {type: string, description: "The dashboard's page for the rollout of `version`. It is absent without a rollout, or without `--dashboard-url`."}
@@ -5855,12 +5855,12 @@ components:
           description: The versions that it replaces. Workers without the label have an empty one.
           items: {type: string}
         began_at: {type: string, format: date-time, description: 'When the first worker of the version joined.'}
-        ended_at: {type: string, format: date-time, nullable: true, description: 'Null while it lasts.'}
+        ended_at: {type: string, format: date-time, nullable: true, description: 'Null while it lasts. Once it has been complete, this time and its figures stay.'}
         verdict:
           type: string
           description: |
             `progressing`, `paused` or `failing` while it lasts. Then `complete`, `failing`, or `abandoned` if it was undone
-            or replaced without failing. More may be added.
+            or replaced without failing. A crash loop within an hour makes a complete one `failing`. More may be added.
         moves: {type: integer, minimum: 0, description: 'How often a subscription was granted again, retries included.'}
         longest_gap_seconds:
           type: number
@@ -5871,7 +5871,8 @@ components:
           format: double
           description: The longest time for which two watched workers ran one subscription. Absent for none, and for shared subscriptions.
         crashes: {type: integer, minimum: 0, description: 'How many processes of the new version crashed. Absent for a rollout from before coordsvc counted them.'}
-        failed_runs: {type: integer, minimum: 0, description: 'How many runs of placed work failed on the new version, during the rollout or in the hour after it. Absent for none.'}
+        failed_runs: {type: integer, minimum: 0, description: 'How many runs of placed work failed on the new version during the rollout. Absent for none.'}
+        afterwards: {$ref: '#/components/schemas/RolloutAfterwards'}
         reason: {type: string, description: "For watched work, why the rollout ended without being complete, as text for people."}
         summary: {type: string, description: 'The verdict as a sentence for people.'}
         first_drain_at:
@@ -5881,6 +5882,17 @@ components:
             For watched work whose old workers drained before `began_at`, the start of the first drain whose work the
             new version took over. The rollout's duration then counts from this time.
         uncertain: {type: boolean, description: 'True if coordsvc, its store or the bus was down during the rollout, so that its times may be wrong.'}
+    RolloutAfterwards:
+      type: object
+      description: The trouble that a version has had in the hour after its rollout was complete. Absent for none.
+      required: [crashes, failed_runs, incidents]
+      properties:
+        crashes: {type: integer, minimum: 0, description: 'How many of its processes have crashed.'}
+        failed_runs: {type: integer, minimum: 0, description: 'How many runs of placed work have failed on it.'}
+        incidents:
+          type: array
+          description: The ids of the incidents that this has caused.
+          items: {type: string}
     Explanation:
       type: object
       required: [group, subscription, summary, workers, worker_count, next]
@@ -6637,10 +6649,11 @@ components:
         cause: {type: string, nullable: true, description: 'The cause. After the end, the first one.'}
         error: {type: string, nullable: true, description: 'The first error that a worker has reported.'}
         outcome: {type: string, nullable: true, description: 'How it has ended, in words. It is null until then.'}
-        stopped_at: {type: string, format: date-time, description: 'When the trouble began.'}
+        stopped_at: {type: string, format: date-time, description: 'When its first stop began. An alarm under which no work stops counts with its own times.'}
+        resumed_at: {type: string, format: date-time, description: 'When its last stop ended, because the work ran again or was no longer wanted. Absent while it is open.'}
         opened_at: {type: string, format: date-time, description: 'When its first alarm was raised.'}
-        ended_at: {type: string, format: date-time, nullable: true, description: 'When it ended, or null.'}
-        duration_seconds: {type: number, format: double, description: 'The time from `stopped_at` until the end, or until now.'}
+        ended_at: {type: string, format: date-time, nullable: true, description: 'When its last alarm ended, or null.'}
+        duration_seconds: {type: number, format: double, description: 'The time from `stopped_at` until `resumed_at`, or until now.'}
         alarms:
           type: array
           description: The types of the events that have raised its alarms.
@@ -6717,7 +6730,7 @@ components:
         incidents: {type: integer, minimum: 0, description: 'How many incidents have opened in the period.'}
         median_duration_seconds: {type: number, format: double, nullable: true, description: 'The median duration of the measured incidents.'}
         measured_incidents: {type: integer, minimum: 0, description: 'How many of the incidents have ended, and are still stored.'}
-        outage_seconds: {type: number, format: double, description: 'The outages of all its subscriptions, added up.'}
+        outage_seconds: {type: number, format: double, description: 'The stops of all its subscriptions, added up. Short gaps without an alarm are not counted.'}
         share_without_outage:
           type: number
           format: double

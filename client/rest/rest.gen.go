@@ -1747,10 +1747,10 @@ type Incident struct {
 	// Cause The cause. After the end, the first one.
 	Cause *string `json:"cause"`
 
-	// DurationSeconds The time from `stopped_at` until the end, or until now.
+	// DurationSeconds The time from `stopped_at` until `resumed_at`, or until now.
 	DurationSeconds float64 `json:"duration_seconds"`
 
-	// EndedAt When it ended, or null.
+	// EndedAt When its last alarm ended, or null.
 	EndedAt *time.Time `json:"ended_at"`
 
 	// Error The first error that a worker has reported.
@@ -1774,13 +1774,16 @@ type Incident struct {
 	// Outcome How it has ended, in words. It is null until then.
 	Outcome *string `json:"outcome"`
 
+	// ResumedAt When its last stop ended, because the work ran again or was no longer wanted. Absent while it is open.
+	ResumedAt *time.Time `json:"resumed_at,omitempty"`
+
 	// Rollout The rollout that was under way when the incident began, or had ended within the hour before.
 	Rollout *IncidentRollout `json:"rollout,omitempty"`
 
 	// State `open`, `resolved` if all its work ran again at the end, or else `ended`.
 	State string `json:"state"`
 
-	// StoppedAt When the trouble began.
+	// StoppedAt When its first stop began. An alarm under which no work stops counts with its own times.
 	StoppedAt time.Time `json:"stopped_at"`
 
 	// SubscriptionCount How many subscriptions it has had.
@@ -2590,7 +2593,7 @@ type Reliability struct {
 	// MedianDurationSeconds The median duration of the measured incidents.
 	MedianDurationSeconds *float64 `json:"median_duration_seconds"`
 
-	// OutageSeconds The outages of all its subscriptions, added up.
+	// OutageSeconds The stops of all its subscriptions, added up. Short gaps without an alarm are not counted.
 	OutageSeconds float64 `json:"outage_seconds"`
 
 	// ShareWithoutOutage The share of its subscriptions' time without an outage, from 0 to 1. It is null if nothing had to run.
@@ -2706,7 +2709,7 @@ type ResultsRequest struct {
 type Rollout struct {
 	Counts WorkloadCounts `json:"counts"`
 
-	// Crashes How many processes have crashed in the newest rollout of `version`. Absent for none.
+	// Crashes How many processes have crashed in the newest rollout of `version`, and in the hour after it. Absent for none.
 	Crashes *int `json:"crashes,omitempty"`
 
 	// DashboardURL The dashboard's page for the rollout of `version`. It is absent without a rollout, or without `--dashboard-url`.
@@ -2716,8 +2719,8 @@ type Rollout struct {
 	// Judgement Present for watched work. The dashboard and the group's health show the same result.
 	Judgement *RolloutJudgement `json:"judgement,omitempty"`
 
-	// LongestGapSeconds The longest time for which a subscription did not run since `version` appeared, including gaps that have not
-	// ended.
+	// LongestGapSeconds The longest time for which a subscription did not run in the rollout of `version`, or in the one that was
+	// undone to it, including gaps that have not ended. Without such a rollout, it counts since `version` appeared.
 	LongestGapSeconds float64 `json:"longest_gap_seconds"`
 
 	// LongestOverlapSeconds The longest time for which two watched workers ran one subscription. Absent for none, and for shared subscriptions.
@@ -2754,6 +2757,18 @@ type Rollout struct {
 	Watched *bool `json:"watched,omitempty"`
 }
 
+// RolloutAfterwards The trouble that a version has had in the hour after its rollout was complete. Absent for none.
+type RolloutAfterwards struct {
+	// Crashes How many of its processes have crashed.
+	Crashes int `json:"crashes"`
+
+	// FailedRuns How many runs of placed work have failed on it.
+	FailedRuns int `json:"failed_runs"`
+
+	// Incidents The ids of the incidents that this has caused.
+	Incidents []string `json:"incidents"`
+}
+
 // RolloutHistory defines model for RolloutHistory.
 type RolloutHistory struct {
 	// Rollouts The newest first.
@@ -2777,16 +2792,19 @@ type RolloutJudgement struct {
 
 // RolloutRecord defines model for RolloutRecord.
 type RolloutRecord struct {
+	// Afterwards The trouble that a version has had in the hour after its rollout was complete. Absent for none.
+	Afterwards *RolloutAfterwards `json:"afterwards,omitempty"`
+
 	// BeganAt When the first worker of the version joined.
 	BeganAt time.Time `json:"began_at"`
 
 	// Crashes How many processes of the new version crashed. Absent for a rollout from before coordsvc counted them.
 	Crashes *int `json:"crashes,omitempty"`
 
-	// EndedAt Null while it lasts.
+	// EndedAt Null while it lasts. Once it has been complete, this time and its figures stay.
 	EndedAt *time.Time `json:"ended_at"`
 
-	// FailedRuns How many runs of placed work failed on the new version, during the rollout or in the hour after it. Absent for none.
+	// FailedRuns How many runs of placed work failed on the new version during the rollout. Absent for none.
 	FailedRuns *int `json:"failed_runs,omitempty"`
 
 	// FirstDrainAt For watched work whose old workers drained before `began_at`, the start of the first drain whose work the
@@ -2815,7 +2833,7 @@ type RolloutRecord struct {
 	Uncertain *bool `json:"uncertain,omitempty"`
 
 	// Verdict `progressing`, `paused` or `failing` while it lasts. Then `complete`, `failing`, or `abandoned` if it was undone
-	// or replaced without failing. More may be added.
+	// or replaced without failing. A crash loop within an hour makes a complete one `failing`. More may be added.
 	Verdict string `json:"verdict"`
 
 	// Version The new version; null if its workers have no such label.

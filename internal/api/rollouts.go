@@ -68,6 +68,11 @@ func rolloutRecord(r query.RolloutRecord) apigen.RolloutRecord {
 		Uncertain: orNull(r.Uncertain), LongestOverlapSeconds: orNull(r.LongestOverlap.Seconds()),
 		FailedRuns: orNull(r.Log.Failures),
 	}
+	if a := r.Afterwards; a != nil {
+		out.Afterwards = &apigen.RolloutAfterwards{
+			Crashes: a.Crashes, FailedRuns: a.FailedRuns, Incidents: orEmpty(a.Incidents),
+		}
+	}
 	if len(r.Log.Samples) > 0 { // a rollout from an older version has no log
 		out.Crashes = &r.Log.CrashCount
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/coordsvc/coordsvc/client/rest"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/model/wire"
 )
 
@@ -189,13 +190,15 @@ func rolloutTable(all []groupRollout) table {
 // rolloutNote returns the note in a rollout's row. It omits a summary that only repeats the verdict.
 func rolloutNote(r *rest.RolloutRecord) string {
 	var notes []string
-	if r.EndedAt == nil && r.Summary != nil {
-		notes = append(notes, *r.Summary)
-	} else if r.Reason != nil {
-		notes = append(notes, *r.Reason)
+	if r.Verdict != string(model.VerdictComplete) {
+		notes = append(notes, wire.Value(r.Summary))
 	}
 	if r.FailedRuns != nil {
 		notes = append(notes, "failed runs: "+strconv.Itoa(*r.FailedRuns))
+	}
+	if a := r.Afterwards; a != nil {
+		notes = append(notes, strings.Join(slices.Insert(slices.Clone(a.Incidents), 0,
+			model.DescribeAfterwards(a.Crashes, a.FailedRuns)), ", see "))
 	}
 	if r.LongestOverlapSeconds != nil {
 		notes = append(notes, "work ran twice for up to "+lengthText(*r.LongestOverlapSeconds))

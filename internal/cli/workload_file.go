@@ -1,9 +1,9 @@
 package cli
 
 import (
-	"encoding/json/jsontext"
 	"cmp"
 	"encoding/json"
+	"encoding/json/jsontext"
 	"errors"
 	"fmt"
 	"maps"

@@ -66,6 +66,7 @@ type Banner struct{ Title, Text, Link, Path string }
 const (
 	NounSubscription = "subscription"
 	NounWorker       = "worker"
+	NounCheckpoint   = "checkpoint"
 )
 
 // Tone says how good or bad an event is.

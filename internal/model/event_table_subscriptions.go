@@ -53,7 +53,7 @@ func subscriptionEvents() []EventSpec {
 				"been behind without advancing for `stuck_after`, `not_reporting` if its handler or step " +
 				"has been silent for too long, `retry_postponed` if a failed step's retry is more " +
 				"than an hour away, `failing` if most of its messages keep failing, and `behind` if its lag " +
-				"stays above `max_behind`. The last two name one of its workers, and outlast that worker.",
+				"stays above `max_behind`. It comes once for each subscription, and names one of its workers.",
 			Action: "Look for a failing message or a blocked handler.",
 			Keys:   "group epoch instance_id subscription position progress_at behind_seconds (reason) (incident)",
 			Alarm: &AlarmSpec{
@@ -66,8 +66,7 @@ func subscriptionEvents() []EventSpec {
 		{
 			Type: EventSubscriptionStallEnded, Tone: ToneGood, Sentence: "The stall of {work} ended.",
 			Meaning: "The subscription is making progress again. The alarm also ends if the subscription is " +
-				"paused or removed. Unless it is failing or behind, the alarm also ends if it is unserved, or " +
-				"moves and stalls again, and a new alarm then names the new worker.",
+				"paused or removed, or gets the alarm about a missing worker or a crash loop instead.",
 			Keys: "group epoch instance_id subscription (incident)",
 		},
 		{
@@ -196,7 +195,7 @@ func subscriptionEvents() []EventSpec {
 			Keys:   "group epoch subscriptions (incident)",
 			Alarm: &AlarmSpec{
 				Ended: EventSubscriptionRewoundEnded, Rank: 60,
-				Noun: "checkpoint", State: "back at an older value",
+				Noun: NounCheckpoint, State: "back at an older value",
 				Resolved: "the older checkpoints need no more decision",
 			},
 		},
@@ -215,7 +214,7 @@ func subscriptionEvents() []EventSpec {
 			Keys:   "group epoch subscriptions reason (incident)",
 			Alarm: &AlarmSpec{
 				Ended: EventSubscriptionUnsavedEnded, Rank: 70,
-				Noun: "checkpoint", State: "not stored",
+				Noun: NounCheckpoint, State: "not stored",
 				Resolved: "the saves are no longer refused",
 			},
 		},

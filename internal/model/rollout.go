@@ -1,5 +1,12 @@
 package model
 
+import (
+	"cmp"
+	"strings"
+
+	"github.com/coordsvc/coordsvc/internal/model/spelling"
+)
+
 // Verdict says whether a rollout may go on, or how it has ended. The API has these values.
 type Verdict string
 
@@ -60,4 +67,19 @@ func (j Judgement) String() string {
 		return j.Subject + " " + j.Phrase
 	}
 	return j.Subject + " " + j.Phrase + ": " + j.Detail
+}
+
+// DescribeAfterwards says what trouble has followed a complete rollout, as in "3 crashes after it was complete".
+func DescribeAfterwards(crashes, failedRuns int) string {
+	var parts []string
+	add := func(n int, one, many string) {
+		if n == 1 {
+			parts = append(parts, "1 "+one)
+		} else if n > 1 {
+			parts = append(parts, spelling.WithCommas(n)+" "+many)
+		}
+	}
+	add(crashes, "crash", "crashes")
+	add(failedRuns, "failed run", "failed runs")
+	return cmp.Or(strings.Join(parts, " and "), "trouble") + " after it was complete"
 }

@@ -48,6 +48,7 @@ func (m *Monitor) followClock(d *state.Draft) {
 	if step.Abs() >= minClockStep {
 		m.opts.Logger.Warn("the system's clock has stepped", "step_seconds", step.Seconds())
 		m.Presence.ShiftClock(step)
+		d.ClockStep = state.ClockStep{Entry: d.Number, By: step}
 		c.shifts = append(c.shifts, m.opts.View().Shifts(step)...)
 	}
 	c.last = d.Now

@@ -37,8 +37,9 @@ type workReview struct {
 // suspect is something that has looked bad in every review since a time.
 type suspect struct {
 	since, seenAt time.Time
-	// lag is that at the time since.
-	lag float64
+	// failsSince is when its messages began to fail, and lag is that at the time since.
+	failsSince time.Time
+	lag        float64
 }
 
 type suspects map[string]*suspect
@@ -135,20 +136,23 @@ func (w *workReview) reviewMessages(d *state.Draft, group string, senders []pres
 		case stall != nil && stall.Reason == state.StallFailing:
 			w.raised[name] = true
 			if counts.AreWorking() && !d.Full() {
-				peers.EndStall(d, stall)
+				peers.EndStallAt(d, stall, presence.SucceedSince(bySub[sub], d.Now))
 				delete(w.raised, name)
 			}
 		case !counts.AreFailing():
 		default:
-			since := w.failing.note(name, d.Now).since
-			if d.Now.Sub(since) < d.Workloads.Of(group).AlertAfter || d.Full() {
+			s := w.failing.note(name, d.Now)
+			if s.failsSince.IsZero() { // the first failures may have left the window by the time of the alarm
+				s.failsSince = presence.FailSince(bySub[sub], d.Now)
+			}
+			if d.Now.Sub(s.since) < d.Workloads.Of(group).AlertAfter || d.Full() {
 				continue
 			}
 			stall = &state.Stall{
-				Group: group, InstanceID: mostFailing(bySub[sub]).ID, Subscription: sub, Since: since.UTC(),
+				Group: group, InstanceID: mostFailing(bySub[sub]).ID, Subscription: sub, Since: s.failsSince.UTC(),
 				Reason: state.StallFailing, Messages: counts,
 			}
-			if peers.MarkWorkStalled(d, stall, 0) {
+			if peers.MarkWorkStalled(d, stall) {
 				w.raised[name] = true
 			}
 		}
@@ -222,10 +226,14 @@ func (w *workReview) reviewLag(d *state.Draft, lag *presence.Lag, alertAfter tim
 		return
 	}
 	if lag.BehindSeconds >= s.lag {
+		since := s.since
+		if lag.HasPosition { // it may have stood still before it was too late
+			since = model.Earlier(since, lag.AdvancedAt)
+		}
 		peers.MarkWorkStalled(d, &state.Stall{
 			Group: lag.Group, InstanceID: lag.InstanceID, Subscription: lag.Subscription, Position: lag.Position,
-			Since: s.since.UTC(), Reason: state.StallBehind,
-		}, lag.BehindSeconds)
+			Since: since.UTC(), Reason: state.StallBehind, BehindSeconds: lag.BehindSeconds,
+		})
 	}
 	s.since, s.lag = d.Now, lag.BehindSeconds
 }

@@ -51,7 +51,7 @@ func (rd *Reader) causes(v *state.State, group string, now time.Time) []Cause {
 	for _, x := range v.Placements.Select(group, state.Unserved, state.Missing, state.Paused).From("") {
 		status := health.OfPlacement(v, now, x)
 		o := v.Outages.Of(group, x.Subscription)
-		hasDeeperCause := status.State == health.Waiting && o.Raised() && o.Cause != state.NoWorker
+		hasDeeperCause := status.State == health.Waiting && o.LacksWorker() && o.Cause != state.NoWorker
 		if !x.Retired && needsAttention(&status) && !hasDeeperCause {
 			byKey.add(x.Subscription, &status)
 		}

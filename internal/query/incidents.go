@@ -130,7 +130,7 @@ func describeIncident(v *state.State, now time.Time, r *state.Incident) Incident
 	if !r.IsOpen() {
 		return out
 	}
-	out.Problems = health.OfIncident(v, now, notify.KindsIn(v, r.ID), state.AlarmKey{Incident: r.ID, Group: r.Group})
+	out.Problems = health.OfIncident(v, now, notify.KindsIn(v, r.Key()), r.Key())
 	if !r.IsAboutService() {
 		out.Level = health.OfGroup(v, now, r.Group).Level
 	}
@@ -144,7 +144,7 @@ func describeIncident(v *state.State, now time.Time, r *state.Incident) Incident
 func silencedUntil(v *state.State, r *state.Incident) (until time.Time) {
 	const sampled = 50
 	for _, kind := range r.Kinds {
-		for _, a := range take(v.OpenAlarms.Newest(r.ID, kind), sampled) {
+		for _, a := range take(v.OpenAlarms.Newest(r.Key(), kind), sampled) {
 			data := model.EventData{Group: r.Group, InstanceID: a.Subject, Subscriptions: a.Names()}
 			if o := v.Outages.Of(r.Group, a.Subscription); o != nil {
 				data.InstanceID = o.Worker

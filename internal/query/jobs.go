@@ -59,7 +59,7 @@ func explainJob(d *state.Draft, job *state.Job) Explanation {
 		Summary: "The job " + peers.DescribeJob(job, d.Now) +
 			". Its scheduler starts its runs, so coordsvc moves nothing.",
 	}
-	if due := peers.JobTroubleDue(&d.State, job); !due.IsZero() && !d.Outages.Get(job.Name()).Raised() {
+	if due := peers.JobTroubleDue(&d.State, job); !due.IsZero() && !d.Outages.Get(job.Name()).LacksWorker() {
 		e.Next = append(e.Next, Step{What: "An alarm is raised.", At: model.Later(due, d.QuietUntil)})
 	}
 	switch {

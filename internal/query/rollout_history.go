@@ -25,6 +25,15 @@ type RolloutRecord struct {
 	Watched bool
 	// FailedRuns has a few of the runs that made a placed rollout fail. Only Reader.Rollouts sets it.
 	FailedRuns []Run
+	// Afterwards is set if its version has had trouble after it was complete. The other figures don't include that.
+	Afterwards *Afterwards
+}
+
+// Afterwards is the trouble that has followed a complete rollout.
+type Afterwards struct {
+	Crashes, FailedRuns int
+	// Incidents has the ids of those in which the trouble has raised alarms, the newest first.
+	Incidents []string
 }
 
 // Rollouts returns a group's rollouts, the newest first.
@@ -48,22 +57,28 @@ func (rd *Reader) Rollouts(group string) ([]RolloutRecord, error) {
 func (rd *Reader) rolloutRecords(v *state.State, group string, now time.Time) (records []RolloutRecord) {
 	for _, t := range []*state.Rollouts{&v.Rollouts, &v.WatchedRollouts} {
 		for r := range t.Of(group) {
-			record := rolloutRecordOf(v, r, now)
-			// The gaps of a watched rollout are stored only when it ends, so compute them now.
-			if record.Watched && r.End == "" {
-				handovers := rd.gaps.get(v, r, now)
-				record.Log.Gaps = handovers.Gaps
-				record.LongestGap = state.LongestGap(handovers.Gaps)
-				record.LongestOverlap = handovers.LongestOverlap
-			}
-			if rd.rules.Settings(v, group).Shared {
-				record.LongestOverlap = 0
-			}
-			records = append(records, record)
+			records = append(records, rd.withAllGaps(v, r, now))
 		}
 	}
 	slices.SortStableFunc(records, func(a, b RolloutRecord) int { return cmp.Compare(b.Number, a.Number) })
 	return records
+}
+
+// withAllGaps returns a rollout's record with the gaps that are stored only when it ends.
+func (rd *Reader) withAllGaps(v *state.State, r *state.Rollout, now time.Time) RolloutRecord {
+	record := rolloutRecordOf(v, r, now)
+	if record.EndedAt.IsZero() {
+		handovers := rd.gaps.get(v, r, now)
+		for _, gap := range handovers.Gaps {
+			record.Log.Gaps, _ = state.WithGap(record.Log.Gaps, gap)
+		}
+		record.LongestGap = max(record.LongestGap, state.LongestGap(record.Log.Gaps))
+		record.LongestOverlap = handovers.LongestOverlap
+	}
+	if rd.rules.Settings(v, r.Group).Shared {
+		record.LongestOverlap = 0
+	}
+	return record
 }
 
 func rolloutRecordOf(v *state.State, r *state.Rollout, now time.Time) RolloutRecord {
@@ -73,11 +88,36 @@ func rolloutRecordOf(v *state.State, r *state.Rollout, now time.Time) RolloutRec
 	} else {
 		record.Judgement = judgePlaced(v, r, &record.Log, now)
 	}
+	if c := record.Log.Completion; c != nil {
+		record.Afterwards = afterwardsOf(v, r, &record.Log)
+		c.Restore(&record.Rollout, &record.Log)
+	}
 	// Drop the samples from before the rollout's start, which may show unrelated orphans.
 	for samples := &record.Log.Samples; len(*samples) > 1 && !(*samples)[1].Time().After(r.Start()); {
 		*samples = (*samples)[1:]
 	}
 	return record
+}
+
+// afterwardsOf returns nil if the trouble was only a worker that has been cut off.
+func afterwardsOf(v *state.State, r *state.Rollout, log *state.RolloutLog) *Afterwards {
+	c := log.Completion
+	a := Afterwards{Crashes: max(log.CrashCount-c.CrashCount, 0), FailedRuns: log.Failures - c.Failures}
+	if a.Crashes+a.FailedRuns == 0 && r.End == state.RolloutComplete {
+		return nil
+	}
+	for _, open := range []bool{true, false} {
+		for _, one := range v.Incidents.NewestIn(r.Group, open).From("") {
+			if !open && one.OpenedAt.Before(r.BeganAt) {
+				break
+			}
+			isOfIt := one.Deploy != nil && one.Deploy.Number == r.Number || one.OpenedAt.Before(r.BeganAt) && r.End == ""
+			if isOfIt && !one.GrownAt.Before(c.TroubleAt) {
+				a.Incidents = append(a.Incidents, one.ID)
+			}
+		}
+	}
+	return &a
 }
 
 // judgePlaced returns the verdict on a rollout of placed work. It only reports what package placement has decided.
@@ -160,7 +200,7 @@ type cachedGaps struct {
 func (c *gapCache) get(v *state.State, r *state.Rollout, now time.Time) deploys.Handovers {
 	const largeGroup, keptFor = 2000, 10 * time.Second
 	if v.Tally(r.Group).Total()+v.Peers.CountIn(r.Group) < largeGroup {
-		return deploys.HandoversSince(v, r.Group, r.BeganAt, now)
+		return unstoredGaps(v, r, now)
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -169,7 +209,14 @@ func (c *gapCache) get(v *state.State, r *state.Rollout, now time.Time) deploys.
 	}
 	maps.DeleteFunc(c.byGroup, func(_ string, kept cachedGaps) bool { return !now.Before(kept.until) })
 	if kept, found := c.byGroup[r.Group]; !found || kept.rollout != r.Number {
-		c.byGroup[r.Group] = cachedGaps{r.Number, now.Add(keptFor), deploys.HandoversSince(v, r.Group, r.BeganAt, now)}
+		c.byGroup[r.Group] = cachedGaps{r.Number, now.Add(keptFor), unstoredGaps(v, r, now)}
 	}
 	return c.byGroup[r.Group].gaps
+}
+
+func unstoredGaps(v *state.State, r *state.Rollout, now time.Time) deploys.Handovers {
+	if v.WatchedRollouts.Contains(r) {
+		return deploys.HandoversSince(v, r.Group, r.BeganAt, now)
+	}
+	return deploys.Handovers{Gaps: placement.OpenGaps(v, r, now)}
 }

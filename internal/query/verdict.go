@@ -2,6 +2,7 @@ package query
 
 import (
 	"cmp"
+	"slices"
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/failures"
@@ -19,7 +20,8 @@ type RolloutReport struct {
 	Now time.Time
 	// Versions are sorted by when they began. The last one is judged.
 	Versions []VersionReport
-	// LongestGap is the longest time for which a subscription did not run since that version began, open gaps included.
+	// LongestGap is that of the rollout which has brought that version, or has been undone to it. Without such a
+	// rollout, it is the longest time for which a subscription did not run since the version began.
 	LongestGap time.Duration
 	// LongestOverlap is as in a state.Rollout, and 0 for shared subscriptions.
 	LongestOverlap time.Duration
@@ -34,7 +36,7 @@ type RolloutReport struct {
 	Watched bool
 	// OldWorkers counts the workers of other versions that have work, could get some, or are still shutting down.
 	OldWorkers int
-	// Crashes counts the crashed processes in the newest rollout of the judged version.
+	// Crashes counts the crashed processes in the newest rollout of the judged version, and in the hour after it.
 	Crashes int
 	// Number identifies the newest rollout of the judged version, or is 0.
 	Number uint64
@@ -49,28 +51,12 @@ func (rd *Reader) JudgeRollout(group, version string) (RolloutReport, error) {
 	}
 	now := rd.now()
 	report := rd.baseReport(v, group, version, now)
-	if report.Watched {
-		handovers := rd.handoversOf(v, group, &report)
-		report.LongestGap = state.LongestGap(handovers.Gaps)
-		report.LongestOverlap = handovers.LongestOverlap
-	}
+	rd.addGaps(v, group, &report)
 	for _, x := range v.Placements.All(group) {
-		report.LongestGap = max(report.LongestGap, longestGap(v, x, report.began(now), now))
 		report.countStep(x, v.StepOf(x, now))
 	}
-	for _, r := range []*state.Rollout{v.Rollouts.Newest(group), v.WatchedRollouts.Newest(group)} {
-		if r == nil || r.Version != report.judged().Name {
-			continue
-		}
-		report.Number = max(report.Number, r.Number)
-		// Use the rollout's record too, because its first workers may have been replaced since.
-		report.LongestGap = max(report.LongestGap, r.LongestGap)
-		report.LongestOverlap = max(report.LongestOverlap, r.LongestOverlap)
-		report.Uncertain = r.Uncertain
-		report.Crashes = v.LogOf(r).CrashCount
-	}
-	if rd.rules.Settings(v, group).Shared {
-		report.LongestOverlap = 0
+	if r := v.NewestRollout(group); r != nil && r.Version == report.judged().Name {
+		report.Number, report.Crashes = r.Number, v.LogOf(r).CrashCount
 	}
 	counts := badRunsByVersion(v, group, now.Add(-time.Hour))
 	for i := range report.Versions {
@@ -79,13 +65,28 @@ func (rd *Reader) JudgeRollout(group, version string) (RolloutReport, error) {
 	return report, nil
 }
 
-// handoversOf may return figures that are a few seconds old while the judged version is still rolling out.
-func (rd *Reader) handoversOf(v *state.State, group string, report *RolloutReport) deploys.Handovers {
-	r := v.WatchedRollouts.Current(group)
-	if r != nil && r.Version == report.judged().Name && report.Verdict == model.VerdictProgressing {
-		return rd.gaps.get(v, r, report.Now)
+// addGaps takes the figures from the rollout's record if there is one, so that all who show them agree.
+func (rd *Reader) addGaps(v *state.State, group string, report *RolloutReport) {
+	version, now := report.judged().Name, report.Now
+	if r := v.NewestRollout(group); r != nil {
+		isUndone := slices.Contains(r.From, version) && r.End != state.RolloutComplete && v.LogOf(r).Completion == nil
+		if r.Version == version || isUndone {
+			record := rd.withAllGaps(v, r, now)
+			report.LongestGap, report.LongestOverlap = record.LongestGap, record.LongestOverlap
+			report.Uncertain = record.Uncertain
+			return
+		}
 	}
-	return deploys.HandoversSince(v, group, report.began(report.Now), report.Now)
+	if report.Watched {
+		handovers := deploys.HandoversSince(v, group, report.began(now), now)
+		report.LongestGap = state.LongestGap(handovers.Gaps)
+		if !rd.rules.Settings(v, group).Shared {
+			report.LongestOverlap = handovers.LongestOverlap
+		}
+	}
+	for _, x := range v.Placements.All(group) {
+		report.LongestGap = max(report.LongestGap, longestGap(v, x, report.began(now), now))
+	}
 }
 
 func (r *RolloutReport) countStep(x *state.Placement, step *state.Step) {

@@ -46,7 +46,8 @@ func TestHealth_NeedsAPersonExactlyWhileTheAlarmIsOpen(t *testing.T) {
 			[]bool{status.NeedsPerson, group.Level.NeedsPerson()}, name)
 		assert.Contains(t, group.Reason, status.Cause, name)
 		if x.IsUnserved() {
-			assert.Equal(t, []time.Time{x.DownSince, x.DownSince}, []time.Time{status.Since, group.Since}, name)
+			assert.Equal(t, status.Since, group.Since, name)
+			assert.WithinRange(t, status.Since, x.DownSince.Add(-timeout-1), x.DownSince, name)
 		}
 	}
 }

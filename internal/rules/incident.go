@@ -43,8 +43,7 @@ func describeRaised(d *state.Draft) {
 	for _, id := range slices.Sorted(maps.Keys(byIncident)) {
 		r := *d.Incidents.Get(id)
 		raised := byIncident[id]
-		key := state.AlarmKey{Incident: id, Group: r.Group}
-		for _, t := range health.OfIncident(&d.State, d.Now, notify.KindsIn(&d.State, id), key) {
+		for _, t := range health.OfIncident(&d.State, d.Now, notify.KindsIn(&d.State, r.Key()), r.Key()) {
 			isOfKind := func(a *state.OpenAlarm) bool { return incidents.IsSameKind(a.Kind, t.Event) }
 			if slices.ContainsFunc(raised, isOfKind) {
 				cause := spelling.Shorten(age.ReplaceAllString(t.Cause, "$1 earlier"), causeBytes)
@@ -76,6 +75,7 @@ func countEnded(d *state.Draft) {
 			ids = append(ids, a.Incident)
 		}
 		r := changed[a.Incident]
+		incidents.CountOwnTime(d, r, a)
 		if a.Subscription != "" && !slices.Contains(r.Subscriptions, a.Subscription) &&
 			d.OpenAlarms.IncidentOf(a.Group, a.Subscription) != r.ID {
 			incidents.CountOutcome(&d.State, r, a.Subscription)

@@ -80,7 +80,9 @@ func TestDismissalTime_AppliesAgainWhenAWorkerJoins(t *testing.T) {
 		require.Equal(t, health.Down, c.level())
 		end(c)
 		assert.Equal(t, health.Fine, c.level(), name)
-		assert.Zero(t, c.draft.Outages.Len(), name)
+		for _, o := range c.draft.Outages.All() {
+			assert.False(t, o.Raised() || o.IsDown, name)
+		}
 	}
 }
 

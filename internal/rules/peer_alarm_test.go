@@ -45,10 +45,12 @@ func TestUpdateAlarms_TheAlarmOfOrphansEndsWithTheLastOne(t *testing.T) {
 	w.status(time.Minute, "a")
 	w.beats(time.Minute, "b", 0, "s")
 	assert.Empty(t, w.alarms())
-	assert.Equal(t, 1, w.draft.Outages.CountIn(model.DefaultGroup, model.EventSubscriptionOrphaned))
+	assert.Equal(t, 1, w.draft.OpenAlarms.Count(state.AlarmKey{Group: model.DefaultGroup},
+		model.EventSubscriptionOrphaned))
 	w.beats(time.Minute, "b", 0, "s", "u")
 	assert.Equal(t, []string{"subscription.orphaned_ended a [u]"}, w.alarms())
-	assert.Zero(t, w.draft.Outages.Len())
+	w.beats(11*time.Minute, "b", 0, "s", "u")
+	assert.Zero(t, w.draft.Outages.Len(), "the records are kept for ten minutes")
 }
 
 func TestDismissalOf_EndsOnlyUndeclaredOrphansAndTheirAlarm(t *testing.T) {
@@ -104,13 +106,30 @@ func TestUpdateAlarms_AnOverdueWorkerRaisesItsAlarmAfterAlertAfter(t *testing.T)
 	})
 }
 
+func TestLoad_GivesAStallOfFormat9ItsOutageWithoutAnEvent(t *testing.T) {
+	t.Parallel()
+	c := serving2(t, nil)
+	s := &state.Stall{Group: model.DefaultGroup, InstanceID: "a", Subscription: "s", Since: c.now, BehindSeconds: 1}
+	require.NoError(t, c.entry(func(d *state.Draft) error { peers.MarkStalled(d, s); return nil }))
+	raised := *c.draft.Outages.Of(s.Group, "s")
+	c.reload(func(stored map[string][]byte) {
+		delete(stored, "secret/outage/default/s")
+		require.Contains(t, stored, "secret/stall/default/a/s")
+		stored["secret/stall/default/a/s"] = fmt.Appendf(nil,
+			`{"group": "default", "instance_id": "a", "subscription": "s", "since": %q, "incident": %q, "raised_in": %d}`,
+			s.Since.Format(time.RFC3339Nano), raised.Incident, raised.RaisedIn)
+	})
+	assert.Empty(t, c.emitted)
+	assert.Equal(t, &raised, c.draft.Outages.Of(s.Group, "s"))
+}
+
 func TestUpdateStalls_AStallOutlastsItsRunWhileAnotherIsExpected(t *testing.T) {
 	t.Parallel()
 	stall := func(c *crew, id string) {
 		require.NoError(t, c.entry(func(d *state.Draft) error {
 			peers.MarkStalled(d, &state.Stall{
-				Group: model.DefaultGroup, InstanceID: id, Subscription: "s", Since: c.now,
-			}, 1)
+				Group: model.DefaultGroup, InstanceID: id, Subscription: "s", Since: c.now, BehindSeconds: 1,
+			})
 			return nil
 		}))
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/rules/peers"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -138,6 +139,19 @@ func TestLoad_RecordsTheRolloutThatMixedVersionsShow(t *testing.T) {
 		c.reload(nil)
 		assert.Equal(t, []string{"[v1] to v2: "}, c.rollouts())
 	}
+}
+
+func TestRolloutBegunBy_IgnoresTheWorkersThatACompleteOneHasReplaced(t *testing.T) {
+	t.Parallel()
+	c := canary(t)
+	c.finish("old")
+	c.obey("new")
+	c.wait(time.Minute)
+	c.finish("new")
+	require.Equal(t, []string{"[v1] to v2: complete"}, c.rollouts())
+	require.NoError(t, c.entry(func(d *state.Draft) error { peers.Remove(d, c.peer("new").Name(), "removed"); return nil }))
+	c.joinAs("v2", "later", "s")
+	assert.Equal(t, []string{"[v1] to v2: complete"}, c.rollouts())
 }
 
 func TestLoad_LeavesTheCurrentRolloutAlone(t *testing.T) {

@@ -19,7 +19,8 @@ func TestTally_CountsEachSubscriptionOnce(t *testing.T) {
 		require.NoError(t, c.entry(func(d *state.Draft) error {
 			for _, id := range ids {
 				s := &state.Stall{Group: model.DefaultGroup, InstanceID: id, Subscription: "y", Since: c.now}
-				peers.MarkStalled(d, s, 1)
+				s.BehindSeconds = 1
+				peers.MarkStalled(d, s)
 			}
 			return nil
 		}))

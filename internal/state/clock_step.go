@@ -27,6 +27,12 @@ func (c *Claim) isOver() bool      { return !c.Active() }
 func (a *Assignment) isOver() bool { return !a.Open() }
 func (e *Election) isOver() bool   { return !e.Active() }
 
+// ClockStep is a step of the clock. The history that ledger entries before Entry have written still has the old times.
+type ClockStep struct {
+	Entry uint64
+	By    time.Duration
+}
+
 // Shift moves the times of one record.
 type Shift func(d *Draft)
 

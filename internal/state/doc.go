@@ -54,7 +54,7 @@
 //	secret/former/      a value that a checkpoint had, for an undo
 //	secret/earlier/     such a value, after a later loss with the same cause
 //	secret/peer-alarm/  an alarm about a stuck or overdue peer
-//	secret/outage/      a subscription's alarm because its work is down, and its stops that add up
+//	secret/outage/      a subscription's alarm because its work is not done, and its stops
 //	secret/incident/    one occasion on which a group needed a person
 //	secret/reliability/ a group's daily totals of outages
 //	secret/crashes/     the successive crashes of a subscription whose workers choose it

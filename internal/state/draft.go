@@ -24,6 +24,8 @@ type Draft struct {
 	QuietUntil time.Time
 	// UnheardUntil is when a whole heartbeat timeout will have passed since then. It is later for long timeouts.
 	UnheardUntil time.Time
+	// ClockStep is the last step of the clock that this leader has seen, or zero.
+	ClockStep ClockStep
 	// Heard returns when a peer's newest heartbeat arrived, which is not stored. Read it with LastHeard.
 	Heard func(peer string) time.Time
 	// Disconnected, if set, reports whether a peer's long poll has lost its connection, and has not been renewed.
@@ -107,6 +109,9 @@ type sideEffects struct {
 	// TimeoutsOfRemoved has, by name, the workers that an operator has removed in this ledger entry, with the time at
 	// which each would have timed out. For any other removed worker, the rules wait a whole timeout.
 	TimeoutsOfRemoved map[string]time.Time
+	// LastSignsOfReplaced has, by name, the workers whose process another has replaced in this ledger entry, with the
+	// time at which the old one was last seen or connected.
+	LastSignsOfReplaced map[string]time.Time
 	// BegunOrEnded are the rollouts that began, began again or ended in this ledger entry.
 	BegunOrEnded []*Rollout
 	// StepResults counts the steps that workers have reported in this ledger entry, for the metrics.

@@ -1,6 +1,7 @@
 package state
 
 import (
+	"cmp"
 	"iter"
 	"slices"
 	"time"
@@ -14,8 +15,10 @@ type Incident struct {
 	ID string `json:"id"`
 	// Group is "" for an incident about coordsvc itself, unless that is about a team's webhook.
 	Group string `json:"group,omitempty"`
-	// StoppedAt is when the trouble of its earliest alarm began.
+	// StoppedAt is when its first stop began, and ResumedAt when the last one so far has ended, or zero. An alarm under
+	// which no work stops counts with its own times.
 	StoppedAt time.Time `json:"stopped_at"`
+	ResumedAt time.Time `json:"resumed_at,omitzero"`
 	OpenedAt  time.Time `json:"opened_at"`
 	// GrownAt is when it last gained an alarm. CalmSince is when it lost its last one, or zero while it has one.
 	GrownAt   time.Time `json:"grown_at,omitzero"`
@@ -127,12 +130,20 @@ func (r *Incident) IsResolved() bool {
 // IsAboutService reports whether its alarms are about coordsvc itself. All of those have the same kind.
 func (r *Incident) IsAboutService() bool { return r.Kinds[0].Alarm().IsAboutService() }
 
-// Duration returns the time from when the work stopped until the end, or until now.
-func (r *Incident) Duration(now time.Time) time.Duration {
-	if !r.IsOpen() {
-		now = r.EndedAt
+// Key returns the key that selects its alarms.
+func (r *Incident) Key() AlarmKey { return AlarmKey{r.ID, r.Group} }
+
+// OverAt returns when its trouble was over, or zero while it is open.
+func (r *Incident) OverAt() time.Time {
+	if r.IsOpen() {
+		return time.Time{}
 	}
-	return max(now.Sub(r.StoppedAt), 0)
+	return cmp.Or(r.ResumedAt, r.EndedAt)
+}
+
+// Duration returns the time from its first stop until OverAt, or until now.
+func (r *Incident) Duration(now time.Time) time.Duration {
+	return max(cmp.Or(r.OverAt(), now).Sub(r.StoppedAt), 0)
 }
 
 // LeadingKind returns the most urgent kind of alarm that it has had.

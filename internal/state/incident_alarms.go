@@ -1,17 +1,13 @@
 package state
 
 import (
-	"cmp"
-	"iter"
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/state/table"
-	"github.com/coordsvc/coordsvc/internal/state/tree"
 )
 
 // Each kind of alarm has its own record, which says which incident the alarm belongs to. This file gives all of them
-// one shape and one index, so that no rule about incidents has to know those records.
+// one shape, so that nothing which reads alarms has to know those records.
 
 // InIncident is the part of an alarm's record that names its incident. It means nothing unless the alarm is open.
 type InIncident struct {
@@ -33,6 +29,9 @@ type OpenAlarm struct {
 	// Affected has the subscriptions of an alarm about a worker or a version.
 	Affected []string
 	Since    time.Time
+	// Cause is set for an outage. Reason is set if the record has its cause in words.
+	Cause  OutageCause
+	Reason string
 }
 
 // Names returns all subscriptions that the alarm concerns.
@@ -52,7 +51,10 @@ type alarmRecord interface {
 
 // Alarm implements alarmRecord.
 func (o *Outage) Alarm() (OpenAlarm, bool) {
-	a := OpenAlarm{o.InIncident, o.Event, o.Group, o.Subscription, o.InstanceID, nil, o.Since}
+	a := OpenAlarm{
+		InIncident: o.InIncident, Kind: o.Event, Group: o.Group, Subscription: o.Subscription, Subject: o.InstanceID,
+		Since: o.Since, Cause: o.Cause,
+	}
 	if o.Subscription == AnyWork {
 		a.Subscription = ""
 	}
@@ -60,26 +62,28 @@ func (o *Outage) Alarm() (OpenAlarm, bool) {
 }
 
 // Alarm implements alarmRecord.
-func (s *Stall) Alarm() (OpenAlarm, bool) {
-	const kind = model.EventSubscriptionStalled
-	return OpenAlarm{s.InIncident, kind, s.Group, s.Subscription, s.InstanceID, nil, s.Since}, true
-}
-
-// Alarm implements alarmRecord.
 func (c *Conflict) Alarm() (OpenAlarm, bool) {
-	const kind = model.EventSubscriptionConflict
-	return OpenAlarm{c.InIncident, kind, c.Group, c.Subscription, "", nil, c.Since}, c.Announced
+	return OpenAlarm{
+		InIncident: c.InIncident, Kind: model.EventSubscriptionConflict, Group: c.Group, Subscription: c.Subscription,
+		Since: c.Since,
+	}, c.Announced
 }
 
 // Alarm implements alarmRecord.
 func (a *CheckpointAlarm) Alarm() (OpenAlarm, bool) {
-	return OpenAlarm{a.InIncident, a.Kind, a.Group, a.Subscription, "", nil, a.Since}, a.Raised
+	return OpenAlarm{
+		InIncident: a.InIncident, Kind: a.Kind, Group: a.Group, Subscription: a.Subscription, Since: a.Since,
+		Reason: a.Reason,
+	}, a.Raised
 }
 
 // Alarm implements alarmRecord. Store format 8 also has subscription.orphaned here, which migrateAlarms moves.
 func (a *PeerAlarm) Alarm() (OpenAlarm, bool) {
 	raised := a.Raised() && a.Kind != model.EventSubscriptionOrphaned
-	return OpenAlarm{a.InIncident, a.Kind, a.Group, "", a.InstanceID, a.Subscriptions, a.Since}, raised
+	return OpenAlarm{
+		InIncident: a.InIncident, Kind: a.Kind, Group: a.Group, Subject: a.InstanceID, Affected: a.Subscriptions,
+		Since: a.Since,
+	}, raised
 }
 
 // Alarm implements alarmRecord.
@@ -96,7 +100,9 @@ func (r *Rollout) Alarm() (OpenAlarm, bool) {
 
 // Alarm implements alarmRecord.
 func (w *Webhook) Alarm() (OpenAlarm, bool) {
-	return OpenAlarm{w.InIncident, model.EventWebhookBroken, w.Owner(), "", w.ID, nil, w.BrokenSince}, w.Broken()
+	return OpenAlarm{
+		InIncident: w.InIncident, Kind: model.EventWebhookBroken, Group: w.Owner(), Subject: w.ID, Since: w.BrokenSince,
+	}, w.Broken()
 }
 
 // Alarm implements alarmRecord for store.filling. The records that embed a ServiceAlarm replace this method.
@@ -109,7 +115,7 @@ func (a *BusAlarm) Alarm() (OpenAlarm, bool) { return a.as(model.EventBusUnavail
 func (a *Suspension) Alarm() (OpenAlarm, bool) { return a.as(model.EventDetectionSuspended), a.Raised }
 
 func (a *ServiceAlarm) as(kind model.EventType) OpenAlarm {
-	return OpenAlarm{InIncident: a.InIncident, Kind: kind, Since: a.Since}
+	return OpenAlarm{InIncident: a.InIncident, Kind: kind, Since: a.Since, Reason: a.Reason}
 }
 
 // openAlarmOf returns the open alarm of any record, which may be nil.
@@ -119,73 +125,6 @@ func openAlarmOf(record any) (_ OpenAlarm, open bool) {
 		return OpenAlarm{}, false
 	}
 	return r.Alarm()
-}
-
-// OpenAlarms indexes the open alarms of all kinds.
-type OpenAlarms struct{ byIncident, bySubscription tree.Set }
-
-func (x *OpenAlarms) fork() OpenAlarms {
-	return OpenAlarms{x.byIncident.Copy(), x.bySubscription.Copy()}
-}
-
-func (x *OpenAlarms) replace(old, written any) {
-	if a, open := openAlarmOf(old); open {
-		x.byIncident.Delete(a.incidentKey())
-		for _, sub := range a.Names() {
-			x.bySubscription.Delete(a.subscriptionKey(sub))
-		}
-	}
-	if a, open := openAlarmOf(written); open {
-		x.byIncident.Insert(a.incidentKey())
-		for _, sub := range a.Names() {
-			x.bySubscription.Insert(a.subscriptionKey(sub))
-		}
-	}
-}
-
-func (a *OpenAlarm) incidentKey() string {
-	return Name(a.Incident, string(a.Kind), flags(a.Subscription == ""), descending(a.RaisedIn),
-		a.Subscription, a.Subject)
-}
-
-func (a *OpenAlarm) subscriptionKey(sub string) string {
-	return Name(a.Group, sub, a.Incident, string(a.Kind), a.Subject)
-}
-
-// Any reports whether an incident has an open alarm.
-func (x *OpenAlarms) Any(incident string) bool {
-	_, found := table.SpanOf(&x.byIncident).Under(incident).First("")
-	return found
-}
-
-// Count counts an incident's open alarms of one kind. An outage of the whole group counts only if there is no other,
-// because they may be the same problem.
-func (x *OpenAlarms) Count(incident string, kind model.EventType) int {
-	all := table.SpanOf(&x.byIncident).Under(incident, string(kind))
-	return cmp.Or(all.Under(flags(false)).Count(), all.Count())
-}
-
-// Newest yields an incident's open alarms of one kind, the newest first, and those without a subscription last. They
-// lack Group, Affected and Since.
-func (x *OpenAlarms) Newest(incident string, kind model.EventType) iter.Seq[OpenAlarm] {
-	return func(yield func(OpenAlarm) bool) {
-		for key := range table.SpanOf(&x.byIncident).Under(incident, string(kind)).From("") {
-			_, key = SplitName(key)
-			raisedIn, key := SplitName(key)
-			a := OpenAlarm{InIncident: InIncident{incident, fromDescending(raisedIn)}, Kind: kind}
-			a.Subscription, a.Subject = SplitName(key)
-			if !yield(a) {
-				return
-			}
-		}
-	}
-}
-
-// IncidentOf returns the id of an incident that has an open alarm about a subscription, or "".
-func (x *OpenAlarms) IncidentOf(group, sub string) string {
-	key, _ := table.SpanOf(&x.bySubscription).Under(group, sub).First("")
-	id, _ := SplitName(key)
-	return id
 }
 
 // noteEndedAlarm is called after each write, so that no rule can end an alarm behind its incident's back.

@@ -9,7 +9,7 @@ import (
 )
 
 // Reliability has a group's daily totals. A group that keeps its size and has no outage never writes it again, so a
-// reader adds the time since CountedTo, and the outages that are open.
+// reader adds the time since CountedTo, and the stops that last.
 type Reliability struct {
 	Group string `json:"group"`
 	// Since is when the totals began.
@@ -41,7 +41,7 @@ type Reliabilities struct {
 }
 
 func newReliabilities() Reliabilities {
-	t := Reliabilities{Table: newTable[Reliability](extensionPrefix+"reliability", timesStay)}
+	t := Reliabilities{Table: newTable[Reliability](extensionPrefix+"reliability", timesMove)}
 	t.gone = addIndex(&t.Table, func(r *Reliability, keys *table.Keys) {
 		if r.Gone {
 			keys.Add(timeKey(r.CountedTo))

@@ -38,6 +38,33 @@ func (s *State) migrateAlarms() {
 			s.unsaved = append(s.unsaved, func(d *Draft) { put(d, &d.Peers.Table, name, d.Peers.Get(name)) })
 		}
 	}
+	for _, stall := range s.Stalls.All() {
+		s.adoptStall(stall)
+	}
+}
+
+// adoptStall gives an outage to a stall of format 9 or earlier, which was an alarm by itself.
+func (s *State) adoptStall(stall *Stall) {
+	in := InIncident{stall.FormerIncident, stall.FormerRaisedIn}
+	stall.FormerIncident, stall.FormerRaisedIn = "", 0 // no reader has the record yet
+	if !stall.NoticedAt.IsZero() {
+		return
+	}
+	s.adoptAlarm(&Outage{
+		Group: stall.Group, Subscription: stall.Subscription, Worker: stall.InstanceID,
+		OutageAlarm: OutageAlarm{
+			InIncident: in, Cause: Stalled, Since: stall.Since, RaisedAt: stall.Since,
+			Event: model.EventSubscriptionStalled, InstanceID: stall.InstanceID,
+		},
+	})
+}
+
+// afterLoad lets the measurement begin where that of format 9 or earlier has stopped.
+func (o *Outage) afterLoad() {
+	if o.Raised() && o.CountedTo.IsZero() {
+		o.CountedTo = o.Since.Add(o.FormerCounted)
+	}
+	o.FormerCounted = 0
 }
 
 func (s *State) adoptOrphanAlarm(a *PeerAlarm) {
@@ -74,6 +101,7 @@ func (s *State) adoptOrphanAlarm(a *PeerAlarm) {
 func (s *State) adoptAlarm(o *Outage) {
 	name := o.Name()
 	if !s.Outages.Get(name).Raised() {
+		o.afterLoad()
 		setRecord(&s.Outages.anyTable, s, name, o)
 		s.unsaved = append(s.unsaved, func(d *Draft) { d.PutOutage(name, d.Outages.Get(name)) })
 	}

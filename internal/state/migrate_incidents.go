@@ -30,7 +30,7 @@ func InheritedKind(id string) model.EventType {
 func (s *State) migrateIncidents() {
 	changed := map[string]bool{}
 	for _, t := range []*anyTable{
-		&s.Outages.anyTable, &s.Stalls.anyTable, &s.Conflicts.anyTable, &s.CheckpointAlarms.anyTable,
+		&s.Outages.anyTable, &s.Conflicts.anyTable, &s.CheckpointAlarms.anyTable,
 		&s.PeerAlarms.anyTable, &s.Staffings.anyTable, &s.Rollouts.anyTable, &s.Webhooks.anyTable,
 		&s.StoreAlarms.anyTable, &s.BusAlarms.anyTable, &s.Suspensions.anyTable,
 	} {
@@ -81,7 +81,7 @@ func (s *State) inheritAlarm(record alarmRecord) (changed []*Incident) {
 	r.List(a.Names())
 	r.Count = max(r.Count, len(r.Subscriptions))
 	if a.Subscription != "" {
-		r.Count = max(r.Count, s.OpenAlarms.Count(id, a.Kind))
+		r.Count = max(r.Count, s.OpenAlarms.Count(r.Key(), a.Kind))
 	}
 	return append(changed, &r)
 }

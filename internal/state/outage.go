@@ -8,9 +8,9 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state/table"
 )
 
-// Outage exists while a subscription has an alarm because its work is not getting done, and while its stops add up. It
-// alone says whether that alarm is open. The subscription AnyWork stands for the whole group. Its transitions are in
-// rules/outages/doc.go.
+// Outage exists while a subscription has an alarm because its work is not getting done, for a while afterwards, and
+// while its stops add up. It alone says whether that alarm is open. The subscription AnyWork stands for the whole
+// group. Its transitions are in rules/outages/doc.go.
 type Outage struct {
 	Group        string `json:"group"`
 	Subscription string `json:"subscription"`
@@ -20,6 +20,18 @@ type Outage struct {
 	// These structs are embedded, so that the stored JSON object is flat.
 	OutageAlarm
 	Stops
+	Measurement
+}
+
+// Measurement says how much of a subscription's downtime the totals of its group have.
+type Measurement struct {
+	// CountedTo is the time before which they have all of it. IsDown is true if a stop has lasted since then.
+	CountedTo time.Time `json:"counted_to,omitzero"`
+	IsDown    bool      `json:"is_down,omitempty"`
+	// CountsFor is the incident that the newest stop belongs to.
+	CountsFor string `json:"counts_for,omitempty"`
+	// FormerCounted is from store format 9, and is set only during a load.
+	FormerCounted time.Duration `json:"counted_ns,omitempty"`
 }
 
 // OutageAlarm is the alarm of an outage. It is zero unless that is open.
@@ -30,16 +42,13 @@ type OutageAlarm struct {
 	// Since is when the trouble began, and RaisedAt when it raised the alarm.
 	Since    time.Time `json:"since,omitzero"`
 	RaisedAt time.Time `json:"raised_at,omitzero"`
-	// Counted is how much of the downtime since then the group's totals have already. It is negative if the work had
-	// stopped earlier.
-	Counted time.Duration `json:"counted_ns,omitempty"`
-	// Event is subscription.unserved or subscription.orphaned, and InstanceID is the worker in that event, or "". They
-	// don't change, because receivers pair the beginning and the end of an alarm by them.
+	// Event is the type of the event that has raised it, and InstanceID is the worker in that event, or "". They don't
+	// change, because receivers pair the beginning and the end of an alarm by them.
 	Event      model.EventType `json:"event,omitempty"`
 	InstanceID string          `json:"instance_id,omitempty"`
 }
 
-// Stops adds up the short times in which a subscription had no worker.
+// Stops adds up the short times in which a subscription was known to have no worker, to decide when it needs a person.
 type Stops struct {
 	// Count and Down sum up the stops that have ended. The first of them began at FirstAt.
 	Count   int           `json:"stops,omitempty"`
@@ -73,20 +82,9 @@ const (
 	SharedID OutageCause = "shared_id"
 	// LastWorkerLost means that a group's last worker has crashed while it had no work.
 	LastWorkerLost OutageCause = "last_worker"
+	// Stalled means that the work has a worker, but hangs, fails or is too far behind. Its Stall says which.
+	Stalled OutageCause = "stalled"
 )
-
-// Words returns what the cause says of a subscription, as in "it is in a crash loop".
-func (c OutageCause) Words() string {
-	switch c { //nolint:exhaustive // the others have no worker
-	case CrashLoop:
-		return model.WordCrashLoop
-	case KeepsStopping, SharedID:
-		return "stopping repeatedly"
-	case JobInTrouble:
-		return "in trouble"
-	}
-	return model.WordWithoutWorker
-}
 
 // Name returns the key of the record in its table.
 func (o *Outage) Name() string { return Name(o.Group, o.Subscription) }
@@ -94,32 +92,25 @@ func (o *Outage) Name() string { return Name(o.Group, o.Subscription) }
 // Raised reports whether the alarm is open. The receiver may be nil.
 func (o *Outage) Raised() bool { return o != nil && o.Cause != "" }
 
+// LacksWorker reports whether the alarm is open, and says that the work has no steady worker. The receiver may be nil.
+func (o *Outage) LacksWorker() bool { return o.Raised() && o.Event.IsOfOutage() }
+
 // Outages is the table of outages, keyed by group and subscription.
 type Outages struct {
 	Table[*Outage]
 
-	byAge, byCause, byInstanceID table.Index
+	byInstanceID table.Index
 }
 
 func newOutages() Outages {
 	t := Outages{Table: newTable[Outage](extensionPrefix+"outage", timesMove)}
-	t.byAge = addIndex(&t.Table, func(o *Outage, keys *table.Keys) {
-		if o.Raised() {
-			keys.Add(o.Group, string(o.Event), timeKey(o.Since))
-		}
-	})
-	t.byCause = addIndex(&t.Table, func(o *Outage, keys *table.Keys) {
-		if o.Raised() && o.Subscription != AnyWork {
-			keys.Add(o.Group, string(o.Event), string(o.Cause), timeKey(o.Since))
-		}
-	})
 	t.byInstanceID = addIndex(&t.Table, func(o *Outage, keys *table.Keys) {
 		if o.Event == model.EventSubscriptionOrphaned {
 			keys.Add(o.Group, o.InstanceID)
 		}
 	})
 	afterWrite(&t.Table, func(s *State, name string, old, o *Outage) {
-		if old.Raised() != o.Raised() {
+		if old.LacksWorker() != o.LacksWorker() {
 			s.indexAlarmOfPlacement(name)
 			s.indexRows(cmp.Or(o, old).Group, cmp.Or(o, old).Subscription)
 		}
@@ -130,7 +121,7 @@ func newOutages() Outages {
 // indexAlarmOfPlacement copies into a placement whether its outage has an alarm, because a table's indexes can read
 // only its own records.
 func (s *State) indexAlarmOfPlacement(name string) {
-	if x := s.Placements.Get(name); x != nil && x.alarmed != s.Outages.Get(name).Raised() {
+	if x := s.Placements.Get(name); x != nil && x.alarmed != s.Outages.Get(name).LacksWorker() {
 		setRecord(&s.Placements.anyTable, s, name, new(x.WithAlarm(!x.alarmed)))
 	}
 }
@@ -141,25 +132,6 @@ func (t *Outages) Of(group, sub string) *Outage {
 		return nil
 	}
 	return t.Get(Name(group, sub))
-}
-
-// Raised lists a group's outages whose alarm is open under one type of event, the oldest first.
-func (t *Outages) Raised(group string, event model.EventType) List[*Outage] {
-	return listOf(t.Span(t.byAge, group, string(event)), t.ReadSortKey)
-}
-
-// WithCause is like Raised for one cause, and leaves out the outage of the whole group.
-func (t *Outages) WithCause(group string, event model.EventType, cause OutageCause) List[*Outage] {
-	return listOf(t.Span(t.byCause, group, string(event), string(cause)), t.ReadSortKey)
-}
-
-// CountIn counts a group's subscriptions whose alarm is open under one type of event. The outage of the whole group
-// counts only if there is no other, because they may be the same problem.
-func (t *Outages) CountIn(group string, event model.EventType) int {
-	if t.Len() == 0 {
-		return 0
-	}
-	return cmp.Or(t.Span(t.byCause, group, string(event)).Count(), t.Raised(group, event).Len)
 }
 
 // OrphanedBy lists the outages whose subscription.orphaned names a worker, sorted by subscription.

@@ -22,11 +22,18 @@ type outageQueues struct {
 // EnqueueOutage queues a subscription that may have stopped or started.
 func (d *Draft) EnqueueOutage(name string) { d.dirtyOutages.Insert(name) }
 
+func (d *Draft) enqueueOutagesOf(group string, subs []string) {
+	for _, sub := range subs {
+		d.EnqueueOutage(Name(group, sub))
+	}
+}
+
 // enqueueOutagesOfPeer queues those subscriptions of a changed peer that have an outage or an orphan.
 func (d *Draft) enqueueOutagesOfPeer(old, p *Peer, changed, orphaned []string) {
 	group := cmp.Or(p, old).Group
-	for _, sub := range orphaned {
-		d.EnqueueOutage(Name(group, sub))
+	d.enqueueOutagesOf(group, orphaned)
+	if d.OpenAlarms.Count(AlarmKey{Group: group}, model.EventSubscriptionStuck) > 0 { // only stuck workers may be left
+		d.enqueueOutagesOf(group, changed)
 	}
 	if d.Outages.Len() > 0 {
 		for _, sub := range append(slices.Clip(changed), AnyWork) {

@@ -37,8 +37,7 @@ func (a *PeerAlarm) Raised() bool { return a != nil && !a.Since.IsZero() }
 type PeerAlarms struct {
 	Table[*PeerAlarm]
 
-	byDue, bySince table.Index
-	counts         table.Tally
+	byDue table.Index
 }
 
 func newPeerAlarms() PeerAlarms {
@@ -46,16 +45,6 @@ func newPeerAlarms() PeerAlarms {
 	t.byDue = addIndex(&t.Table, func(a *PeerAlarm, keys *table.Keys) {
 		if !a.Due.IsZero() {
 			keys.Add(timeKey(a.Due))
-		}
-	})
-	t.bySince = addIndex(&t.Table, func(a *PeerAlarm, keys *table.Keys) {
-		if a.Raised() {
-			keys.Add(a.Group, string(a.Kind), timeKey(a.Since))
-		}
-	})
-	t.counts = addTally(&t.Table, func(a *PeerAlarm, keys *table.Keys) {
-		if a.Raised() {
-			keys.Count(1, a.Group, string(a.Kind))
 		}
 	})
 	return t
@@ -66,37 +55,26 @@ func (t *PeerAlarms) Of(group, id string, kind model.EventType) *PeerAlarm {
 	return t.Get(Name(group, id, string(kind)))
 }
 
-// CountIn counts a group's peers with an alarm of one kind.
-func (t *PeerAlarms) CountIn(group string, kind model.EventType) int {
-	return t.Counter(t.counts, group, string(kind))
-}
-
-// RaisedIn lists a group's raised alarms of one kind, the oldest first.
-func (t *PeerAlarms) RaisedIn(group string, kind model.EventType) List[*PeerAlarm] {
-	return listOf(t.Span(t.bySince, group, string(kind)), t.ReadSortKey)
-}
-
-// NewestRaised returns a group's n most recently raised alarms of one kind, the newest first.
-func (t *PeerAlarms) NewestRaised(group string, kind model.EventType, n int) (newest []*PeerAlarm) {
-	for key := range t.Span(t.bySince, group, string(kind)).Descending("\xff") {
-		if len(newest) == n {
-			break
-		}
-		_, a := t.ReadSortKey(key)
-		newest = append(newest, a)
-	}
-	return newest
-}
-
 // Due yields the alarms whose Due time has passed.
 func (t *PeerAlarms) Due(now time.Time) iter.Seq[*PeerAlarm] { return due(&t.Table, t.byDue, now) }
 
 // PutPeerAlarm writes an alarm's record; nil removes it.
-func (d *Draft) PutPeerAlarm(name string, a *PeerAlarm) { put(d, &d.PeerAlarms.Table, name, a) }
+func (d *Draft) PutPeerAlarm(name string, a *PeerAlarm) {
+	d.enqueueStuckWork(d.PeerAlarms.Get(name))
+	d.enqueueStuckWork(a)
+	put(d, &d.PeerAlarms.Table, name, a)
+}
+
+func (d *Draft) enqueueStuckWork(a *PeerAlarm) {
+	if a.Raised() && a.Kind == model.EventSubscriptionStuck {
+		d.enqueueOutagesOf(a.Group, a.Subscriptions)
+	}
+}
 
 // enqueueAlarmedPeers queues the peers that have an alarm's record, in one group or in all.
 func (d *Draft) enqueueAlarmedPeers(group ...string) {
 	for _, a := range d.PeerAlarms.All(group...) {
 		d.EnqueuePeer(Name(a.Group, a.InstanceID), nil)
+		d.enqueueStuckWork(a)
 	}
 }

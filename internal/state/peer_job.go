@@ -86,6 +86,14 @@ func (j *Job) OpenFailures() []JobRun {
 	})
 }
 
+// StoppedSince is like DownSince, but counts from a bad run's last sign, and not from when its result became known.
+func (j *Job) StoppedSince() time.Time {
+	if failures := j.OpenFailures(); len(failures) > 0 {
+		return model.Earlier(j.DownSince, cmp.Or(failures[0].StoppedAt, j.DownSince))
+	}
+	return j.DownSince
+}
+
 // Jobs is the table of jobs, keyed by group and subscription.
 type Jobs struct {
 	Table[*Job]

@@ -9,15 +9,17 @@ import (
 )
 
 // Stall records that a peer has a backlog on a subscription, but the position that it reports has stopped advancing.
-// It also records a handler that has stopped reporting.
+// It also records a handler that has stopped reporting, and work that fails or is too far behind. It only reports to
+// the subscription's Outage, which has the alarm.
 type Stall struct {
-	InIncident
-
-	Group        string    `json:"group"`
-	InstanceID   string    `json:"instance_id"`
-	Subscription string    `json:"subscription"`
-	Position     int64     `json:"position"`
-	Since        time.Time `json:"since"`
+	Group        string `json:"group"`
+	InstanceID   string `json:"instance_id"`
+	Subscription string `json:"subscription"`
+	Position     int64  `json:"position"`
+	// Since is when the work was last done. NoticedAt is when it became a stall, and BehindSeconds is its lag then.
+	Since         time.Time `json:"since"`
+	NoticedAt     time.Time `json:"noticed_at,omitzero"`
+	BehindSeconds float64   `json:"behind_seconds,omitempty"`
 	// Reports is the handler's last count of reports if it has stopped reporting, and otherwise 0.
 	Reports int64 `json:"reports,omitempty"`
 	// RunEnded is true if the run in which the stall began has ended. The stall then stays until the next run makes
@@ -30,6 +32,9 @@ type Stall struct {
 	// Messages has the counts that made it StallFailing.
 	Reason   StallReason         `json:"reason,omitempty"`
 	Messages model.MessageCounts `json:"messages,omitzero"`
+	// These fields of store format 9 are set only during a load.
+	FormerIncident string `json:"incident,omitempty"`
+	FormerRaisedIn uint64 `json:"raised_in,omitempty"`
 }
 
 // StallReason says why a subscription's work is not getting done, although it has workers.
@@ -48,8 +53,8 @@ func (s *Stall) Name() string { return Name(s.Group, s.InstanceID, s.Subscriptio
 type Stalls struct {
 	Table[*Stall]
 
-	counts            table.Tally
-	lingering, ofWork table.Index
+	counts                   table.Tally
+	byAge, lingering, ofWork table.Index
 }
 
 func newStalls() Stalls {
@@ -59,6 +64,9 @@ func newStalls() Stalls {
 	})
 	afterWrite(&t.Table, func(s *State, _ string, old, stall *Stall) {
 		s.indexRows(cmp.Or(stall, old).Group, cmp.Or(stall, old).Subscription)
+	})
+	t.byAge = addIndex(&t.Table, func(s *Stall, keys *table.Keys) {
+		keys.Add(s.Group, s.Subscription, timeKey(s.Since))
 	})
 	t.lingering = addIndex(&t.Table, func(s *Stall, keys *table.Keys) {
 		if s.RunEnded {
@@ -71,6 +79,19 @@ func newStalls() Stalls {
 		}
 	})
 	return t
+}
+
+// Oldest returns the first of a subscription's stalls, or nil.
+func (t *Stalls) Oldest(group, sub string) *Stall {
+	if t.Len() == 0 {
+		return nil
+	}
+	key, found := t.Span(t.byAge, group, sub).First("")
+	if !found {
+		return nil
+	}
+	_, s := t.ReadSortKey(key)
+	return s
 }
 
 // OfWork returns a subscription's stall that has a Reason, or nil.
@@ -115,4 +136,7 @@ func (t *Stalls) CountIn(group string) int {
 }
 
 // PutStall writes a stall's record; nil removes it.
-func (d *Draft) PutStall(name string, s *Stall) { put(d, &d.Stalls.Table, name, s) }
+func (d *Draft) PutStall(name string, s *Stall) {
+	put(d, &d.Stalls.Table, name, s)
+	d.EnqueueOutage(Name(GroupOf(name), LastPart(name)))
+}

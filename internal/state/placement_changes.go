@@ -151,6 +151,7 @@ func (d *Draft) enqueueAllPlacements() {
 	for _, s := range d.Stalls.All() {
 		d.EnqueuePeer(Name(s.Group, s.InstanceID), nil)
 		d.dirtyPlacements.Insert(Name(s.Group, s.Subscription))
+		d.EnqueueOutage(Name(s.Group, s.Subscription))
 	}
 }
 

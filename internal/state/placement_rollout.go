@@ -267,6 +267,8 @@ func (d *Draft) putRollout(t *Rollouts, r *Rollout) {
 	if r.End != "" {
 		other = r.Group
 		d.RecordSample(r)
+	} else {
+		d.keepCompletion(t.Get(other))
 	}
 	put(d, &t.Table, other, nil)
 	put(d, &t.Table, r.name(), r)

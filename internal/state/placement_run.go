@@ -23,6 +23,8 @@ type Run struct {
 	RunState
 	// EndedAt is zero until the run has ended. After a crash, it is when the worker was last seen or connected.
 	EndedAt time.Time `json:"ended_at,omitzero"`
+	// Fruitless is true if the run has tried steps, and none of them has succeeded.
+	Fruitless bool `json:"fruitless,omitempty"`
 	// Repeats is set if the run also stands for earlier ones that have failed in the same way.
 	Repeats *Repeats `json:"repeats,omitempty"`
 }
@@ -73,9 +75,10 @@ func (p *Peer) UnlabelledStart() time.Time {
 }
 
 // Worked reports whether the run counts as time in which the work was done. One that failed or crashed soon after its
-// start does not.
+// start does not, and neither does a fruitless one.
 func (r *Run) Worked() bool {
-	return !r.ReadyAt.IsZero() && (!r.End.Bad() || r.EndedAt.Sub(r.ReadyAt) >= failures.MinHealthyRun)
+	return !r.ReadyAt.IsZero() && !r.Fruitless &&
+		(!r.End.Bad() || r.EndedAt.Sub(r.ReadyAt) >= failures.MinHealthyRun)
 }
 
 // LeavesGap reports whether the time after the run counts as a gap. It does not after a pause, or if the worker was

@@ -31,6 +31,8 @@ type RolloutLog struct {
 	Failures int `json:"failures,omitempty"`
 	// Gaps has the subscriptions with the longest gaps, the longest first.
 	Gaps []WorkGap `json:"gaps,omitempty"`
+	// Completion is set once the version has had trouble after its rollout was complete.
+	Completion *Completion `json:"completion,omitempty"`
 }
 
 // Repetitive marks the record for compression at any size.
@@ -201,6 +203,7 @@ func (d *Draft) AdoptEarlySamples(r *Rollout) {
 
 // RecordCrash adds a crash of the new version to a rollout's log.
 func (d *Draft) RecordCrash(r *Rollout, crash *Crash) {
+	d.keepCompletion(r)
 	l := d.NewestLog(r)
 	l.CrashCount++
 	l.Crashes = slices.Concat(l.Crashes[max(len(l.Crashes)+1-maxCrashes, 0):], []Crash{*crash})
@@ -209,6 +212,7 @@ func (d *Draft) RecordCrash(r *Rollout, crash *Crash) {
 
 // RecordFailure counts a failed run of the new version in a rollout's log.
 func (d *Draft) RecordFailure(r *Rollout) {
+	d.keepCompletion(r)
 	l := d.NewestLog(r)
 	l.Failures++
 	d.editLog(r, &l)
@@ -216,6 +220,7 @@ func (d *Draft) RecordFailure(r *Rollout) {
 
 // WithdrawCrash removes a crash from a rollout's log, after the process has turned out to be alive.
 func (d *Draft) WithdrawCrash(r *Rollout, of model.Process) {
+	d.keepCompletion(r)
 	l := d.NewestLog(r)
 	l.CrashCount = max(l.CrashCount-1, 0)
 	l.Crashes = slices.DeleteFunc(slices.Clone(l.Crashes), func(c Crash) bool { return c.Process == of })

@@ -142,7 +142,7 @@ func (s *State) undeclaredRow(group, sub string) Row {
 		return RowIdle
 	case !s.Peers.hasWatchedRelation(group, sub, watchedLeft) && s.Jobs.Of(group, sub) == nil:
 		return NoRow
-	case s.Outages.Of(group, sub).Raised():
+	case s.Outages.Of(group, sub).LacksWorker():
 		return RowUnserved
 	}
 	return RowWithoutWorker

@@ -131,7 +131,6 @@ func (p *Peer) OpenRuns() RunSet {
 	}
 }
 
-
 // RunStartOf returns when a watched worker began to run one of the subscriptions that it serves.
 func (p *Peer) RunStartOf(sub string) time.Time {
 	if len(p.RunStarts.Later) == 0 {

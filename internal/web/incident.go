@@ -49,7 +49,7 @@ func (p *screen) incidentFacts(r *query.Incident) []views.Fact {
 	link := func(sub string) node { return p.subscriptionLink(r.Group, sub) }
 	return []views.Fact{
 		fact("Began", p.clock(r.StoppedAt)), fact("First alarm", p.clock(r.OpenedAt)),
-		fact("Ended", p.clock(r.EndedAt)),
+		fact("Trouble over", p.clock(r.OverAt())), fact("Last alarm ended", p.clock(r.EndedAt)),
 		fact("Deploy before it", p.deployLink(r)), fact("ID", name(r.ID)),
 		fact("First cause", when(!r.IsOpen(), span("long", cause))), fact("First error", span("long", name(r.Error))),
 		fact("Other incidents",
@@ -151,12 +151,16 @@ func findingMoments(r *query.Incident) []moment {
 	return moments
 }
 
-func endMoments(r *query.Incident) []moment {
+func endMoments(r *query.Incident) (moments []moment) {
 	if r.IsOpen() {
 		return nil
 	}
+	if r.EndedAt.Sub(r.OverAt()) >= time.Second {
+		moments = append(moments, moment{at: r.OverAt(), what: nodeOf("The trouble was over")})
+	}
 	s := incidentStatus(r)
-	return []moment{{r.EndedAt, coloured(s.Key, s.Label), sentence(capitalise(health.DescribeOutcome(&r.Incident)))}}
+	return append(moments,
+		moment{r.EndedAt, coloured(s.Key, s.Label), sentence(capitalise(health.DescribeOutcome(&r.Incident)))})
 }
 
 func (p *screen) messageMoments(r *query.Incident) []moment {

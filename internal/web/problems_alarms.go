@@ -7,6 +7,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/rules/health"
 	"github.com/coordsvc/coordsvc/internal/rules/notify"
+	"github.com/coordsvc/coordsvc/internal/rules/outages/causes"
 	"github.com/coordsvc/coordsvc/internal/state"
 	"github.com/coordsvc/coordsvc/internal/web/views"
 )
@@ -45,9 +46,10 @@ func (p *screen) outageRows(group string, h *health.Group) (rows []views.Row) {
 }
 
 func (p *screen) outageRow(group string, t *health.Problem) *alarmRow {
+	words := causes.Of(t.Outage).Words
 	a := &alarmRow{
 		subject: pick(t.Count > 0, countNoun(t.Count, "subscription", "subscriptions"), "New workers"),
-		details: p.at("/subscriptions", paramGroup, group), label: t.Outage.Words(), help: t.Outage.Words(),
+		details: p.at("/subscriptions", paramGroup, group), label: words, help: words,
 	}
 	dismiss := p.actionLink("Dismiss", "dismiss", paramGroup, group, paramWork, workStill, paramAll, "1")
 	switch t.Outage { //nolint:exhaustive // the others have no remedy here

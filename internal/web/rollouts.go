@@ -86,9 +86,10 @@ func (p *screen) rolloutSentence(r *query.RolloutRecord, now *query.Progress) no
 	g, _ := p.counts(r.Group)
 	overdue := plural(g.Overdue, "1 worker is past its deadline", "{} workers are past their deadline")
 	times := textf("started {}", p.ago(r.Start()))
-	if r.End != "" {
+	if !r.EndedAt.IsZero() {
 		// A rollout is complete only when its last change has lasted, but it is dated to that change.
-		times = textf(pick(r.End == state.RolloutComplete, "last change {}, after {}", "ended {}, after {}"),
+		wasComplete := r.End == state.RolloutComplete || r.Log.Completion != nil
+		times = textf(pick(wasComplete, "last change {}, after {}", "ended {}, after {}"),
 			p.ago(r.EndedAt), rolloutDuration(r, r.EndedAt.Sub(r.Start())))
 	}
 	verdict := coloured(rolloutBadge(r).Key, sentence(r.Phrase))
@@ -100,10 +101,24 @@ func (p *screen) rolloutSentence(r *query.RolloutRecord, now *query.Progress) no
 		pick(r.LongestGap > 0, textf("longest gap {}", rolloutDuration(r, r.LongestGap)), when(!r.Uncertain, "no gap")),
 		when(r.LongestOverlap > 0, textf("longest overlap {}", rolloutDuration(r, r.LongestOverlap))),
 		when(r.Uncertain, "times are uncertain, because coordsvc, its store or the bus was down"),
-		when(!r.CountsCrashes && (r.Log.CrashCount+r.Log.Failures > 0 || !r.Outlook.HasBadRuns()),
-			crashesOf(r, pick(r.End == "", "no new worker has crashed", "no crash during the rollout"))),
+		when(r.Afterwards != nil || !r.CountsCrashes && (r.Log.CrashCount+r.Log.Failures > 0 || !r.Outlook.HasBadRuns()),
+			crashesOf(r, pick(r.EndedAt.IsZero(), "no new worker has crashed", "no crash during the rollout"))),
+		p.afterwards(r),
 		when(r.End == "", span("late", overdue)),
 	))))
+}
+
+// afterwards renders the trouble that has followed a complete rollout, with a link to its newest incident.
+func (p *screen) afterwards(r *query.RolloutRecord) node {
+	a := r.Afterwards
+	if a == nil {
+		return nil
+	}
+	text := span("late", model.DescribeAfterwards(a.Crashes, a.FailedRuns))
+	if len(a.Incidents) == 0 {
+		return text
+	}
+	return p.linkTo(p.incidentView(a.Incidents[0]), text)
 }
 
 // failedShares renders each version's share of failed messages, as far as its workers have reported that.
@@ -155,9 +170,9 @@ func (p *screen) rolloutList() []node {
 	return []node{tableExcerpt(p, "rollouts", "Rollouts", columns, listOf(records, len(records)),
 		func(r *query.RolloutRecord) views.Row {
 			return row("rollout-"+decimal(r.Number),
-				all(p.linkTo(p.rolloutView(r), rolloutName(r)), subline(sentence(r.Detail))),
+				all(p.linkTo(p.rolloutView(r), rolloutName(r)), subline(sentence(r.Detail)), subline(p.afterwards(r))),
 				views.Badge(rolloutBadge(r)), p.clock(r.Start()),
-				when(r.End != "", rolloutDuration(r, r.EndedAt.Sub(r.Start()))),
+				when(!r.EndedAt.IsZero(), rolloutDuration(r, r.EndedAt.Sub(r.Start()))),
 				r.Moves, rolloutDuration(r, r.LongestGap),
 				pick(r.Log.CrashCount > 0, p.linkTo(p.rolloutView(r), crashesOf(r, "")), crashesOf(r, "none")),
 				p.countRolloutIncidents(r))
@@ -227,7 +242,8 @@ func (p *screen) rolloutCrashes(r *query.RolloutRecord) node {
 		n++ // workers without an incarnation may crash twice under one name
 		return row("crash-"+strconv.Itoa(list.Total-n), p.peerLink(r.Group, c.ID), p.clock(c.EndedAt),
 			durationText(c.EndedAt.Sub(c.BeganAt)))
-	}).ifEmpty("No worker of the new version has crashed.")
+	}).ifEmpty(pick(r.EndedAt.IsZero(), "No worker of the new version has crashed.",
+		"No worker of the new version crashed during the rollout."))
 }
 
 func (p *screen) rolloutGaps(r *query.RolloutRecord) node {

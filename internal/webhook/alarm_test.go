@@ -299,8 +299,9 @@ func (c *channel) stall(group string, first, n int) {
 		for _, name := range hb.Subscriptions {
 			stall := &state.Stall{
 				Group: group, InstanceID: hb.InstanceID, Subscription: name, Since: c.began.Add(-time.Hour),
+				BehindSeconds: 60,
 			}
-			peers.MarkStalled(d, stall, 60)
+			peers.MarkStalled(d, stall)
 		}
 		return nil
 	}))

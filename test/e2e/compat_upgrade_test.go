@@ -193,6 +193,37 @@ func TestCompatRollbackKeepsTheStoredData(t *testing.T) {
 	reopen(s, store, binary, program.Baseline())
 }
 
+// The release lacks the outages of stalled work, the measured stops, and the figures of a completion.
+func TestCompatRollbackInAnIncident(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	s := serve(t, dir, "--heartbeat-timeout", "1h")
+	fillReopenedRollout(s)
+	s.prints("workload", "set", "results", "stuck_after=2s")
+	repeatUntilAlarm(s, "results", "subscription.stalled", func() { result(s, "frozen", lagOf("frozen", 7, 9)) })
+	got := checkRollback(s)
+	require.Zero(t, got.code, got.out)
+	for _, feature := range []string{"stalled-outages", "measured-stops", "completions"} {
+		assert.Contains(t, got.out, feature)
+	}
+
+	for _, build := range []string{program.BaselineCoordsvc(t), binary} {
+		s.terminate()
+		var err error
+		s, err = tryServeWith(t, build, nil, dir, "--heartbeat-timeout", "1h")
+		require.NoError(t, err)
+		repeatUntilAlarm(s, "results", "subscription.stalled", func() { result(s, "frozen", lagOf("frozen", 7, 9)) })
+		assert.Equal(t, []string{"subscription.orphaned"}, openAlarms(s, "reopened"))
+		assert.Equal(t, "failing", newestRollout(s, "reopened")["verdict"])
+		t.Log(s.prints("incidents"), s.events("subscription.stalled"))
+	}
+	repeatUntil := func() bool {
+		result(s, "frozen", lagOf("frozen", 8, 0))
+		return len(openAlarms(s, "results")) == 0
+	}
+	eventually(t, "the repair ends the alarm", repeatUntil)
+}
+
 func TestCompatRollbackAfterAKill(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()

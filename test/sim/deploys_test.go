@@ -59,6 +59,7 @@ func TestJudgeRollout_RandomBadDeploysOfPlacedWork(t *testing.T) {
 			assert.Equal(t, model.VerdictComplete, f.rollout("new").Verdict, "once repaired, %s", story)
 			assert.Zero(t, f.recordOf("new").Log.CrashCount+f.recordOf("new").Log.Failures, "once repaired, %s", story)
 		}
+		w.checkFigures()
 		f.end()
 		return unrepeatable
 	})

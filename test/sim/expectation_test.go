@@ -59,6 +59,7 @@ func (e expectation) play(t *testing.T, f *fleet) {
 		w.worstDown(), max(0, w.lastDown-e.ends), max(0, w.lastUneven-e.ends), w.failingAt, len(w.on("old")),
 		len(f.processes)-e.workers, f.moves())
 
+	defer w.checkFigures()
 	assert.LessOrEqual(t, w.worstDown(), tolerated(e.down), "down")
 	if e.sick > 0 {
 		assert.Equal(t, 1, w.alarms["s1"], "alarms of what can run nowhere")

@@ -1,6 +1,6 @@
 package sim
 
-// teamMistakes each take the absence of news for good news. The random teams must catch them.
+// teamMistakes each take the absence of news for good news, or report a wrong time. The random teams must catch them.
 var teamMistakes = []mistake{
 	{
 		"a quiet worker works for ever", "state/peer.go",
@@ -39,6 +39,10 @@ var teamMistakes = []mistake{
 	{"outages do not add up", "rules/outages/review.go", "case r.keepsStopping():", "case false:"},
 	{"too few workers raise no alarm", "rules/outages/staffing.go", "d.Staff(group) < *needed", "false"},
 	{"a job raises no alarm", "rules/outages/review.go", `job.Trouble != "" &&`, "false &&"},
+	{
+		"a crash counts from its timeout", "state/run_spans.go",
+		"model.Earlier(s.EndedAt, cmp.Or(s.HeardAt, s.EndedAt))", "cmp.Or(s.HeardAt, s.EndedAt.Add(15*time.Second))",
+	},
 	{"a broken chat raises no alarm", "rules/order.go", "		notify.AnnounceBrokenWebhooks,\n", ""},
 }
 

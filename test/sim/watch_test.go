@@ -62,6 +62,7 @@ type watch struct {
 	failingAt float64
 	// readySince is since when all workers of the new version have been ready.
 	readySince float64
+	seen       witness
 }
 
 const restartAfter = 2 * time.Second
@@ -80,7 +81,7 @@ func (f *fleet) watch(tr trouble) *watch {
 func (f *fleet) watchNew(tr trouble) *watch {
 	w := &watch{
 		fleet: f, trouble: tr, diedAt: map[int]time.Time{}, down: map[string]float64{}, alarms: map[string]int{},
-		workedAt: map[string]float64{}, before: -1,
+		workedAt: map[string]float64{}, before: -1, seen: newWitness(),
 	}
 	for _, p := range f.processes {
 		p.machine = -1
@@ -139,6 +140,7 @@ func (w *watch) play(d time.Duration) {
 		}
 		w.before = w.now()
 		w.pass(time.Millisecond)
+		w.seen.look(w.fleet)
 		for _, p := range w.living() {
 			w.afflict(p)
 		}

@@ -51,7 +51,6 @@ func busSettings() []*setting {
 	}
 }
 
-
 func parseBindings(replies bool) func(string) ([]bus.Binding, error) {
 	return func(list string) (bindings []bus.Binding, err error) {
 		for _, part := range parse.List(list) {

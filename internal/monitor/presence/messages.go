@@ -148,7 +148,7 @@ func Recent(senders []*Sender, since, notBefore time.Time) (sum model.MessageCou
 	if sum.Total() >= model.EnoughMessages {
 		return sum
 	}
-	slices.SortFunc(older, func(a, b Batch) int { return b.At.Compare(a.At) })
+	slices.SortFunc(older, newestFirst)
 	for _, b := range older {
 		missing := model.EnoughMessages - sum.Total()
 		if b.Total() >= missing { // a large batch must not outweigh the newer messages
@@ -159,3 +159,34 @@ func Recent(senders []*Sender, since, notBefore time.Time) (sum model.MessageCou
 	}
 	return sum
 }
+
+// FailSince returns when the messages of some processes began to fail, or now if they don't.
+func FailSince(senders []*Sender, now time.Time) time.Time {
+	return turnedAt(senders, now, func(b *Batch) int64 { return b.Failed - b.Succeeded })
+}
+
+// SucceedSince returns when the messages of some processes began to succeed again, or now if they don't.
+func SucceedSince(senders []*Sender, now time.Time) time.Time {
+	return turnedAt(senders, now, func(b *Batch) int64 { return b.Succeeded - b.Failed })
+}
+
+// turnedAt returns the time since which one result has its largest lead over the other. Single messages with the other
+// result don't move that time.
+func turnedAt(senders []*Sender, now time.Time, leadIn func(*Batch) int64) time.Time {
+	var batches []Batch
+	for _, s := range senders {
+		batches = append(batches, s.Batches...)
+	}
+	slices.SortFunc(batches, newestFirst)
+	turn := now
+	var lead, largest int64
+	for i := range batches {
+		lead += leadIn(&batches[i])
+		if lead > largest {
+			turn, largest = batches[i].At, lead
+		}
+	}
+	return turn
+}
+
+func newestFirst(a, b Batch) int { return b.At.Compare(a.At) }

@@ -297,7 +297,17 @@ func abandonRollout(d *state.Draft, r *state.Rollout, reason string) {
 	if !r.FailingSince.IsZero() {
 		end = state.RolloutFailing
 	}
-	endRollout(d, r, end, cmp.Or(r.LostAt, d.Now.UTC()))
+	endRollout(d, r, end, lastSignOf(d, r))
+}
+
+// lastSignOf returns when the last worker of a rollout was last heard. A crash is noticed only by its timeout.
+func lastSignOf(d *state.Draft, r *state.Rollout) time.Time {
+	for _, crash := range slices.Backward(d.NewestLog(r).Crashes) {
+		if p := d.Peers.LookUp(r.Group, crash.ID); p != nil && p.TimedOut() && p.Since.Equal(r.LostAt) {
+			return crash.EndedAt
+		}
+	}
+	return cmp.Or(r.LostAt, d.Now.UTC())
 }
 
 func endRollout(d *state.Draft, r *state.Rollout, end state.RolloutEnd, at time.Time) {

@@ -7,6 +7,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/model/spelling"
 	"github.com/coordsvc/coordsvc/internal/rules/notify"
+	"github.com/coordsvc/coordsvc/internal/rules/outages/causes"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -76,29 +77,40 @@ func findObstacle(s *state.State, group, version string, now time.Time) string {
 	return ""
 }
 
-// findTrouble returns what a rollout waits for because of a shortage, a conflict, an outage or failing messages. The
-// failure of a job is left to the version's own crashes, because it may be another job's.
+// findTrouble returns what a rollout waits for because of a shortage, a conflict, failing messages, work that
+// is not done, or a stuck worker. No other alarm holds it.
 func findTrouble(s *state.State, group, version string) string {
 	if !s.Staffings.Of(group).ShortSince.IsZero() {
 		return "more workers, because " + notify.DescribeShortage(s, group)
 	}
-	for _, c := range s.Conflicts.Announced(group).First(1) {
+	key := state.AlarmKey{Group: group}
+	for _, c := range s.OpenAlarms.Oldest(key, model.EventSubscriptionConflict).First(1) {
 		return "the end of the conflict over " + c.Subscription
 	}
 	if r := s.WatchedRollouts.Current(group); r != nil && r.Version == version && findFailingMessages(r) != "" {
 		return findFailingMessages(r)
 	}
-	for _, stall := range s.Stalls.OfWorkIn(group) {
-		return "the end of the outage of " + stall.Subscription + ", which is " + string(stall.Reason)
-	}
-	for _, kind := range []model.EventType{model.EventSubscriptionUnserved, model.EventSubscriptionOrphaned} {
-		for _, cause := range []state.OutageCause{state.NoWorker, state.KeepsStopping, state.SharedID} {
-			for _, o := range s.Outages.WithCause(group, kind, cause).First(1) {
-				return "the end of the outage of " + o.Subscription + ", which is " + cause.Words()
+	for _, cause := range causes.All() {
+		for _, kind := range cause.Events {
+			for _, a := range s.OpenAlarms.WithCause(key, kind, cause.Name).First(1) {
+				if cause.StopsWork && a.Subscription != "" {
+					return "the end of the outage of " + a.Subscription + ", which is " + wordsFor(s, a, &cause)
+				}
 			}
 		}
 	}
+	for _, a := range s.OpenAlarms.Oldest(key, model.EventSubscriptionStuck).First(1) {
+		return "progress of " + a.Subject + ", which is stuck"
+	}
 	return ""
+}
+
+// wordsFor tells work that is failing or behind from other stalls.
+func wordsFor(s *state.State, a *state.OpenAlarm, cause *causes.Cause) string {
+	if stall := s.Stalls.OfWork(a.Group, a.Subscription); stall != nil && a.Cause == state.Stalled {
+		return string(stall.Reason)
+	}
+	return cause.Words
 }
 
 // DescribeLasting says for how much longer a version must last. It rounds up, so that the text changes only now and

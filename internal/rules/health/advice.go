@@ -19,19 +19,16 @@ func shellCommand(name string, args ...string) string {
 	return "`" + strings.Join(words, " ") + "`"
 }
 
-// describeConflict sets the cause to the names of the workers in the group's first announced conflict.
-func (t *Problem) describeConflict(s *state.State, group string) {
-	for _, c := range s.Conflicts.Announced(group).First(1) {
-		rivals := s.Peers.Serving(group, c.Subscription)
-		t.adviseOnRivals(rivals.First(maxSampled))
-		switch first := rivals.First(2); {
-		case rivals.Len == 2:
-			t.Cause = shortName(first[0].ID) + " and " + shortName(first[1].ID) +
-				" both report " + shortName(c.Subscription)
-		case rivals.Len > 2:
-			t.Cause = shortName(first[0].ID) + " and " + spelling.WithCommas(rivals.Len-1) + " more workers report " +
-				shortName(c.Subscription)
-		}
+// describeConflict sets the cause to the names of the workers in a conflict.
+func (t *Problem) describeConflict(s *state.State, a *state.OpenAlarm) {
+	rivals := s.Peers.Serving(a.Group, a.Subscription)
+	t.adviseOnRivals(rivals.First(maxSampled))
+	switch first := rivals.First(2); {
+	case rivals.Len == 2:
+		t.Cause = shortName(first[0].ID) + " and " + shortName(first[1].ID) + " both report " + shortName(a.Subscription)
+	case rivals.Len > 2:
+		t.Cause = shortName(first[0].ID) + " and " + spelling.WithCommas(rivals.Len-1) + " more workers report " +
+			shortName(a.Subscription)
 	}
 }
 
@@ -48,17 +45,14 @@ func (t *Problem) adviseOnRivals(rivals []*state.Peer) {
 	}
 }
 
-// describeStuckOrOverdue sets the cause to the most recently stuck or overdue worker, and says how long it has had that
-// problem.
-func (t *Problem) describeStuckOrOverdue(s *state.State, now time.Time, group string) {
-	for _, a := range s.PeerAlarms.NewestRaised(group, t.Event, 1) {
-		age := spelling.Age(now.Sub(a.Since))
-		t.Cause = shortName(a.InstanceID) + " has work in flight, and has made no progress for " + age
-		if p := s.Peers.LookUp(group, a.InstanceID); p != nil && p.Drain != nil {
-			t.Cause = shortName(a.InstanceID) + " is still stopping, and has made no progress for " + age
-		}
-		if t.Event == model.EventSubscriptionOverdue {
-			t.Cause = shortName(a.InstanceID) + " still reports work, " + age + " after its drain's deadline"
-		}
+// describeStuckOrOverdue sets the cause to one worker, and says how long it has had that problem.
+func (t *Problem) describeStuckOrOverdue(s *state.State, now time.Time, a *state.OpenAlarm) {
+	age := spelling.Age(now.Sub(a.Since))
+	t.Cause = shortName(a.Subject) + " has work in flight, and has made no progress for " + age
+	if p := s.Peers.LookUp(a.Group, a.Subject); p != nil && p.Drain != nil {
+		t.Cause = shortName(a.Subject) + " is still stopping, and has made no progress for " + age
+	}
+	if t.Event == model.EventSubscriptionOverdue {
+		t.Cause = shortName(a.Subject) + " still reports work, " + age + " after its drain's deadline"
 	}
 }

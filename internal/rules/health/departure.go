@@ -163,7 +163,7 @@ func commonLabels(s *state.State, lost []departure) (labels []string) {
 func (t *Problem) describeMissingWorkers(s *state.State, now time.Time, some []*state.Outage) {
 	group := some[0].Group
 	all := departuresOf(s, some)
-	example, alike := s.Placements.CommonestUnserved(group)
+	example, alike := commonestUnserved(s, some, t.Count)
 	switch {
 	case len(all) > 0 && all[0].hasFinished() && t.describeIdleVersion(s, now, group):
 	case len(all) > 0:
@@ -186,6 +186,24 @@ func (t *Problem) describeMissingWorkers(s *state.State, now time.Time, some []*
 	if t.Event == model.EventSubscriptionOrphaned && OrphansPileUp(s, group) {
 		t.Cause += "; " + PileUpAdvice
 	}
+}
+
+// commonestUnserved returns a placement with the commonest cause among some outages, of which there are count in all.
+// It also returns how many have that cause.
+func commonestUnserved(s *state.State, some []*state.Outage, count int) (example *state.Placement, alike int) {
+	if group := some[0].Group; count >= s.Placements.CountIn(group, state.Unserved) {
+		return s.Placements.CommonestUnserved(group) // the index counts exactly, however many there are
+	}
+	counts := map[string]int{}
+	for _, o := range some {
+		if x := s.Placements.Get(o.Name()); x != nil {
+			counts[x.CauseKind()]++
+			if n := counts[x.CauseKind()]; n > alike {
+				example, alike = x, n
+			}
+		}
+	}
+	return example, alike * count / len(some)
 }
 
 // describeLeavers sets the cause and the advice for watched subscriptions that have no worker.

@@ -34,8 +34,13 @@ func isMissing(d *state.Draft, x *state.Placement) {
 
 func isUnserved(d *state.Draft, x *state.Placement) {
 	isMissing(d, x)
-	alarm := state.OutageAlarm{Cause: state.NoWorker, Since: earlier, Event: model.EventSubscriptionUnserved}
-	d.PutOutage(x.Name(), &state.Outage{Group: x.Group, Subscription: x.Subscription, OutageAlarm: alarm})
+	raise(d, x, state.NoWorker, model.EventSubscriptionUnserved)
+}
+
+func raise(d *state.Draft, x *state.Placement, cause state.OutageCause, event model.EventType) {
+	d.PutOutage(x.Name(), &state.Outage{
+		Group: x.Group, Subscription: x.Subscription, Incident: "inc", Cause: cause, Since: earlier, Event: event,
+	})
 }
 
 func isPaused(d *state.Draft, x *state.Placement) {
@@ -47,6 +52,7 @@ func isStalled(d *state.Draft, x *state.Placement) {
 	stall := &state.Stall{Group: "g", InstanceID: "w", Subscription: x.Subscription, Since: earlier}
 	stall.RunEnded = !x.Owned()
 	d.PutStall(stall.Name(), stall)
+	raise(d, x, state.Stalled, model.EventSubscriptionStalled)
 }
 
 func isStalledBetweenRuns(d *state.Draft, x *state.Placement) {

@@ -13,65 +13,19 @@ import (
 )
 
 // OfIncident describes an incident's open alarms of some kinds, in their order. The two spellings of an outage make one
-// problem. If another incident has alarms of the same kind, only outages get a cause of their own.
+// problem.
 func OfIncident(s *state.State, now time.Time, kinds []*notify.Alarm, key state.AlarmKey) (all []Problem) {
 	kinds = slices.DeleteFunc(slices.Clone(kinds), func(a *notify.Alarm) bool { return a.CountIn(s, key) == 0 })
 	ofOutages := slices.DeleteFunc(slices.Clone(kinds), func(a *notify.Alarm) bool { return !a.Raised.IsOfOutage() })
 	for _, a := range kinds {
-		switch n := a.CountIn(s, key); {
-		case a.Raised.IsOfOutage() && a != ofOutages[0]:
-		case a.Raised.IsOfOutage() && (len(ofOutages) > 1 || n < a.Open(s, key.Group)):
-			all = append(all, describeOutagesOf(s, now, ofOutages, key))
-		case n < a.Open(s, key.Group):
-			t := OfAlarm(s, now, a, key.Group)
-			t.What = spelling.CountIs(n, a.Noun) + strings.TrimPrefix(t.What, spelling.CountIs(t.Count, a.Noun))
-			t.Count = n
-			all = append(all, t)
-		default:
-			all = append(all, OfAlarm(s, now, a, key.Group))
+		switch {
+		case !a.Raised.IsOfOutage():
+			all = append(all, describe(s, now, key, a))
+		case a == ofOutages[0]:
+			all = append(all, describe(s, now, key, ofOutages...))
 		}
 	}
 	return all
-}
-
-// describeOutagesOf describes an incident's outages from a sample of them.
-func describeOutagesOf(s *state.State, now time.Time, kinds []*notify.Alarm, key state.AlarmKey) Problem {
-	var sample []*state.Outage
-	count := 0
-	for _, kind := range kinds {
-		count += kind.CountIn(s, key)
-		for a := range s.OpenAlarms.Newest(key.Incident, kind.Raised) {
-			if len(sample) == maxSampled {
-				break
-			}
-			sample = append(sample, s.Outages.Of(key.Group, cmp.Or(a.Subscription, state.AnyWork)))
-		}
-	}
-	t := newProblem(s, kinds[0], key.Group, count)
-	t.describeOutages(s, now, key.Group, outagesOfSample(sample, count))
-	t.describeRejectedHeartbeat(s, key.Group)
-	return t
-}
-
-func outagesOfSample(all []*state.Outage, n int) outagesByCause {
-	sample, read := map[state.OutageCause][]*state.Outage{}, len(all)
-	for _, o := range all {
-		sample[o.Cause] = append(sample[o.Cause], o)
-	}
-	return func(cause state.OutageCause) (some []*state.Outage, count int) {
-		for _, o := range sample[cause] {
-			if o.Subscription != state.AnyWork {
-				some = append(some, o)
-			}
-		}
-		switch {
-		case len(some) == 0:
-			return sample[cause], 0
-		case read < maxSampled:
-			return some, len(some)
-		}
-		return some, max(1, n*len(some)/read)
-	}
 }
 
 // ErrorOf returns what a worker has reported of the failure behind an alarm, or "".

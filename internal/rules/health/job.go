@@ -13,14 +13,14 @@ import (
 // statusOfJob returns the status of a job's subscription, unless a run has stalled.
 func statusOfJob(s *state.State, now time.Time, k model.SubscriptionKey) (_ Status, found bool) {
 	job := s.Jobs.Of(k.Group, k.Subscription)
-	alarmed := s.Outages.Of(k.Group, k.Subscription).Raised()
+	alarmed := s.Outages.Of(k.Group, k.Subscription).LacksWorker()
 	if job == nil {
 		return Status{}, false
 	}
 	if job.IsRunning() && (!alarmed || job.Trouble == "") {
 		return Status{State: Served, Since: job.StartedAt}, !s.Stalls.Any(k.Group, k.Subscription)
 	}
-	status := Status{Since: job.DownSince, Cause: "the job " + peers.DescribeJob(job, now), NeedsPerson: alarmed}
+	status := Status{Since: job.StoppedSince(), Cause: "the job " + peers.DescribeJob(job, now), NeedsPerson: alarmed}
 	status.JobTrouble = job.Trouble
 	switch job.Trouble {
 	case "":

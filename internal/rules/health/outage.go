@@ -8,65 +8,74 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/model/spelling"
-	"github.com/coordsvc/coordsvc/internal/rules/outages"
+	"github.com/coordsvc/coordsvc/internal/rules/notify"
+	"github.com/coordsvc/coordsvc/internal/rules/outages/causes"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// outageWords says how people are told of one cause of an outage.
-type outageWords struct {
-	cause state.OutageCause
-	// describe sets the cause and the advice for some outages.
-	describe func(t *Problem, s *state.State, now time.Time, some []*state.Outage)
-}
-
-func outageCauses() []outageWords {
-	return []outageWords{
-		{state.NoWorker, (*Problem).describeMissingWorkers},
-		{state.CrashLoop, (*Problem).describeCrashLoop},
-		{state.SharedID, (*Problem).describeSharedID},
-		{state.KeepsStopping, (*Problem).describeStops},
-		{state.JobInTrouble, (*Problem).describeJobs},
-		{state.LastWorkerLost, (*Problem).describeLastWorker},
+// describerOf returns the function that sets the cause and the advice for some outages with one cause.
+func describerOf(cause state.OutageCause) func(*Problem, *state.State, time.Time, []*state.Outage) {
+	switch cause { //nolint:exhaustive // stalls have an alarm of their own
+	case state.CrashLoop:
+		return (*Problem).describeCrashLoop
+	case state.SharedID:
+		return (*Problem).describeSharedID
+	case state.KeepsStopping:
+		return (*Problem).describeStops
+	case state.JobInTrouble:
+		return (*Problem).describeJobs
+	case state.LastWorkerLost:
+		return (*Problem).describeLastWorker
 	}
+	return (*Problem).describeMissingWorkers
 }
 
-// outagesByCause returns some of the outages with a cause, and counts them. The outage of a whole group is returned
-// only if there is no other, and counts as 0.
-type outagesByCause func(state.OutageCause) (some []*state.Outage, count int)
-
-func outagesOfGroup(s *state.State, kind model.EventType, group string) outagesByCause {
-	return func(cause state.OutageCause) ([]*state.Outage, int) {
-		all, ofGroup := s.Outages.WithCause(group, kind, cause), s.Outages.Of(group, state.AnyWork)
-		if all.Len == 0 && ofGroup.Raised() && ofGroup.Event == kind && ofGroup.Cause == cause {
-			return []*state.Outage{ofGroup}, 0
+// outagesWith returns some of the outages with a cause, and counts them. It returns that of the whole group only if
+// there is no other, and counts it as 0.
+func outagesWith(
+	s *state.State, key state.AlarmKey, kinds []*notify.Alarm, cause state.OutageCause,
+) (some []*state.Outage, count int) {
+	var ofWholeGroup []*state.Outage
+	for _, kind := range kinds {
+		all := s.OpenAlarms.WithCause(key, kind.Raised, cause)
+		sample := all.First(maxSampled)
+		if len(sample) > 0 && sample[0].Subscription == "" {
+			ofWholeGroup = append(ofWholeGroup, s.Outages.Of(key.Group, state.AnyWork))
+			continue
 		}
-		return all.First(maxSampled), all.Len
+		count += all.Len
+		for _, a := range sample {
+			some = append(some, s.Outages.Of(key.Group, a.Subscription))
+		}
 	}
+	if count == 0 {
+		return ofWholeGroup, 0
+	}
+	return some, count
 }
 
 // describeOutages gives each cause of some outages its own part.
-func (t *Problem) describeOutages(s *state.State, now time.Time, group string, withCause outagesByCause) {
-	var states, causes, advice []string
-	for _, words := range outageCauses() {
-		some, count := withCause(words.cause)
+func (t *Problem) describeOutages(s *state.State, now time.Time, key state.AlarmKey, kinds []*notify.Alarm) {
+	var states, reasons, advice []string
+	for _, cause := range causes.All() {
+		some, count := outagesWith(s, key, kinds, cause.Name)
 		if len(some) == 0 {
 			continue
 		}
-		part := Problem{Event: t.Event, Count: count, Outage: words.cause, Advice: t.Advice}
+		part := Problem{Event: t.Event, Count: count, Since: some[0].Since, Outage: cause.Name, Advice: t.Advice}
 		if count > 0 {
-			states = append(states, words.cause.Words())
-			part.What = spelling.CountIs(count, "subscription") + " " + words.cause.Words()
+			states = append(states, cause.Words)
+			part.What = spelling.CountIs(count, "subscription") + " " + cause.Words
 		}
-		part.Since = some[0].Since
-		words.describe(&part, s, now, some)
-		switch {
-		case words.cause == state.JobInTrouble, words.cause == state.SharedID:
-		case words.cause != state.CrashLoop && words.cause != state.KeepsStopping && part.describeCut(s, now, group):
+		describerOf(cause.Name)(&part, s, now, some)
+		switch name := cause.Name; {
+		case name == state.JobInTrouble, name == state.SharedID:
+		case name != state.CrashLoop && name != state.KeepsStopping && part.describeCut(s, now, key.Group):
 		case !part.namesRollout && !t.namesRollout:
-			part.describeBadRollout(s, now, group)
+			part.describeBadRollout(s, now, key.Group)
 		}
 		t.Parts = append(t.Parts, part)
-		causes, advice = append(causes, part.Cause), append(advice, part.Advice)
+		reasons, advice = append(reasons, part.Cause), append(advice, part.Advice)
 		t.namesRollout = t.namesRollout || part.namesRollout
 		t.NoticedSlowly = t.NoticedSlowly || part.NoticedSlowly
 	}
@@ -74,13 +83,13 @@ func (t *Problem) describeOutages(s *state.State, now time.Time, group string, w
 	if len(states) > 1 {
 		t.What = spelling.CountIs(t.Count, "subscription") + " " + strings.Join(states, " or ")
 	}
-	t.Cause = strings.Join(causes, "; ")
+	t.Cause = strings.Join(reasons, "; ")
 	t.Advice = strings.TrimSpace(strings.Join(slices.Compact(advice), " "))
 }
 
 func (t *Problem) describeStops(_ *state.State, now time.Time, some []*state.Outage) {
 	o := some[0]
-	t.Cause = shortName(o.Subscription) + " " + outages.DescribeStops(o, now) + ", last on " + shortName(o.Worker)
+	t.Cause = shortName(o.Subscription) + " " + causes.DescribeStops(o, now) + ", last on " + shortName(o.Worker)
 	t.Advice = "Read the log of " + shortName(o.Worker) + ", and look for long pauses, a bad network or a lost broker. " +
 		"The alarm ends when the work has run for ten minutes."
 	if o.InOrder {

@@ -90,6 +90,18 @@ func Of(s *state.State, now time.Time, k model.SubscriptionKey) Status {
 	if x := s.Placements.Get(state.Name(k.Group, k.Subscription)); x != nil && !x.Retired {
 		return OfPlacement(s, now, x)
 	}
+	return measured(s.Outages.Of(k.Group, k.Subscription), statusOfUndeclared(s, now, k))
+}
+
+// measured dates a status by the subscription's alarm, because only that knows when the work really stopped.
+func measured(o *state.Outage, status Status) Status {
+	if o.Raised() && status.NeedsPerson {
+		status.Since = o.Since
+	}
+	return status
+}
+
+func statusOfUndeclared(s *state.State, now time.Time, k model.SubscriptionKey) Status {
 	if status, found := statusOfJob(s, now, k); found {
 		return status
 	}
@@ -110,6 +122,10 @@ func Of(s *state.State, now time.Time, k model.SubscriptionKey) Status {
 
 // OfPlacement returns the status of a subscription that is declared or offered.
 func OfPlacement(s *state.State, now time.Time, x *state.Placement) Status {
+	return measured(s.Outages.Of(x.Group, x.Subscription), statusOfPlacement(s, now, x))
+}
+
+func statusOfPlacement(s *state.State, now time.Time, x *state.Placement) Status {
 	k := model.SubscriptionKey{Group: x.Group, Subscription: x.Subscription}
 	if status, found := statusOfJob(s, now, k); found && x.Pause == nil {
 		return status

@@ -2,6 +2,7 @@ package health
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -88,47 +89,62 @@ func problemsOf(s *state.State, now time.Time, group string) (all []Problem) {
 
 // OfAlarm describes one kind of alarm in a group. It returns the zero value unless the alarm is open.
 func OfAlarm(s *state.State, now time.Time, a *notify.Alarm, group string) Problem {
-	n := a.Open(s, group)
-	if n == 0 {
-		return Problem{}
+	return describe(s, now, state.AlarmKey{Group: group}, a)
+}
+
+// describe makes one problem of the open alarms that a key selects. They have one kind, or both spellings of an outage.
+func describe(s *state.State, now time.Time, key state.AlarmKey, kinds ...*notify.Alarm) (t Problem) {
+	var some []*state.OpenAlarm
+	for _, a := range kinds {
+		if n := a.CountIn(s, key); n > 0 {
+			t.Count += n
+			some = append(some, s.OpenAlarms.Oldest(key, a.Raised).First(maxSampled)...)
+		}
 	}
-	t := newProblem(s, a, group, n)
+	if t.Count == 0 {
+		return t
+	}
+	slices.SortStableFunc(some, func(a, b *state.OpenAlarm) int { return a.Since.Compare(b.Since) })
+	a := kinds[0]
+	t.Event, t.Since, t.What, t.Cause = a.Raised, some[0].Since, a.State, cmp.Or(some[0].Reason, a.Cause)
+	t.Advice = strings.ReplaceAll(a.Advice, "{group}", spelling.ShellWord(key.Group))
 	if !a.IsAboutService() {
-		t.What = spelling.CountIs(n, a.Noun) + " " + a.State
-		t.findCause(s, now, group)
-		t.describeRejectedHeartbeat(s, group)
+		t.What = spelling.CountIs(t.Count, a.Noun) + " " + a.State
+	}
+	if a.Raised.IsOfOutage() {
+		t.describeOutages(s, now, key, kinds)
+		t.describeRejectedHeartbeat(s, key.Group)
+	} else {
+		t.findCause(s, now, some)
 	}
 	return t
 }
 
-func newProblem(s *state.State, a *notify.Alarm, group string, count int) Problem {
-	since, reason := a.Oldest(s, group)
-	return Problem{
-		Event: a.Raised, Count: count, Since: since, What: a.State, Cause: cmp.Or(reason, a.Cause),
-		Advice: strings.ReplaceAll(a.Advice, "{group}", spelling.ShellWord(group)),
-	}
-}
-
 func causeOfAlarm(alarm model.EventType) string { return notify.AlarmOf(alarm).Cause }
 
-// findCause sets the cause of those alarms whose own record does not have it.
-func (t *Problem) findCause(s *state.State, now time.Time, group string) {
+// findCause sets the cause of those alarms whose own record does not have it. It gets some of them, the oldest first.
+func (t *Problem) findCause(s *state.State, now time.Time, some []*state.OpenAlarm) {
+	newest := some[len(some)-1] // people have already heard of the others
+	group := newest.Group
 	switch t.Event { //nolint:exhaustive // the others have their cause
-	case model.EventSubscriptionUnserved, model.EventSubscriptionOrphaned:
-		t.describeOutages(s, now, group, outagesOfGroup(s, t.Event, group))
 	case model.EventSubscriptionUnderstaffed:
+		t.Cause = notify.DescribeShortage(s, group)
 		t.describeCut(s, now, group)
 	case model.EventRolloutFailing:
 		t.describeFailingRun(s, s.Rollouts.Failing(group))
 	case model.EventSubscriptionStalled:
-		t.Cause = mostCommonStallCause(s, group)
-		t.describeStalledWork(s, now, group)
+		t.describeStalls(s, now, some)
 	case model.EventSubscriptionConflict:
-		t.describeConflict(s, group)
+		t.describeConflict(s, some[0])
 	case model.EventSubscriptionStuck, model.EventSubscriptionOverdue:
-		t.describeStuckOrOverdue(s, now, group)
+		t.describeStuckOrOverdue(s, now, newest)
 	case model.EventSubscriptionRewound:
 		t.Cause = causeOfRewind(group)
+	case model.EventWebhookBroken:
+		t.Cause = notify.WhyBroken(s.Webhooks.Get(newest.Subject))
+		if t.Count > 1 {
+			t.Cause += fmt.Sprintf(" `coordsvc webhook list` shows all %d broken webhooks of its owner.", t.Count)
+		}
 	}
 }
 
@@ -144,8 +160,9 @@ func OrphansPileUp(s *state.State, group string) bool {
 		return false
 	}
 	workers := map[string]bool{}
-	for _, o := range s.Outages.WithCause(group, model.EventSubscriptionOrphaned, state.NoWorker).First(maxSampled) {
-		workers[o.Worker] = true
+	lost := s.OpenAlarms.WithCause(state.AlarmKey{Group: group}, model.EventSubscriptionOrphaned, state.NoWorker)
+	for _, a := range lost.First(maxSampled) {
+		workers[a.Subject] = true
 	}
 	return len(workers) >= many
 }
@@ -153,9 +170,6 @@ func OrphansPileUp(s *state.State, group string) bool {
 // describeRejectedHeartbeat adds a rejected heartbeat to the cause of missing work, because its sender may be running
 // that work.
 func (t *Problem) describeRejectedHeartbeat(s *state.State, group string) {
-	if t.Event != model.EventSubscriptionUnserved && t.Event != model.EventSubscriptionOrphaned {
-		return
-	}
 	if r := s.Refusals.NewestIn(group, model.MessageHeartbeat); r != nil {
 		t.Refusal = r.String()
 		t.Cause += "; " + t.Refusal
@@ -180,23 +194,6 @@ func (t *Problem) describeFailingRun(s *state.State, r *state.Rollout) {
 		}
 		break
 	}
-}
-
-func mostCommonStallCause(s *state.State, group string) (commonest string) {
-	alike := map[string]int{}
-	read := 0
-	for _, stall := range s.Stalls.All(group) {
-		cause := causeOfStall(s, stall)
-		alike[cause]++
-		if alike[cause] > alike[commonest] {
-			commonest = cause
-		}
-		read++
-		if read == maxSampled {
-			break
-		}
-	}
-	return commonest
 }
 
 // withPartialCount appends "(n of them)" to a cause that applies to only some of the subscriptions.

@@ -1,6 +1,7 @@
 package health
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model/spelling"
@@ -8,17 +9,27 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// describeStalledWork gives stalls their own words, if all of a group's are failing work, or all are behind.
-func (t *Problem) describeStalledWork(s *state.State, now time.Time, group string) {
-	all := s.Stalls.OfWorkIn(group)
-	if len(all) < t.Count {
-		return
-	}
-	first := all[0]
-	for _, other := range all[:min(len(all), maxSampled)] {
-		if other.Reason != first.Reason {
-			return
+// describeStalls sets the most common cause of some stalls. They get their own words if all are failing work, or all are
+// behind.
+func (t *Problem) describeStalls(s *state.State, now time.Time, some []*state.OpenAlarm) {
+	group := some[0].Group
+	var first *state.Stall
+	alike, reasons := map[string]int{}, map[state.StallReason]bool{}
+	for _, a := range some {
+		stall := s.Stalls.Oldest(group, a.Subscription)
+		if stall == nil { // its outage ends in the next ledger entry
+			continue
 		}
+		first = cmp.Or(first, stall)
+		cause := causeOfStall(s, stall)
+		alike[cause]++
+		reasons[stall.Reason] = true
+		if alike[cause] > alike[t.Cause] {
+			t.Cause = cause
+		}
+	}
+	if len(reasons) != 1 || first.Reason == "" {
+		return
 	}
 	if first.Reason == state.StallBehind {
 		t.What = spelling.CountIs(t.Count, "subscription") + " too far behind"

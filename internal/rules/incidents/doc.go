@@ -1,4 +1,4 @@
-// Package incidents sorts alarms into incidents, and adds outages up into each group's daily totals. An incident is one
+// Package incidents sorts alarms into incidents, and adds stops up into each group's daily totals. An incident is one
 // occasion on which a group needed a person, so a pager gets one alert for it.
 //
 //	a new alarm                                                               goes to

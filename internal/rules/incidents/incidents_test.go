@@ -32,9 +32,14 @@ func (n night) pass(d time.Duration) {
 // stall raises an alarm, and returns its incident.
 func (n night) stall(worker, sub string) string {
 	s := &state.Stall{Group: "g", InstanceID: worker, Subscription: sub, Since: n.Now}
-	s.InIncident = Join(n.Draft, s)
 	n.PutStall(s.Name(), s)
-	return s.Incident
+	o := &state.Outage{
+		Group: "g", Subscription: sub, Worker: worker, Cause: state.Stalled, Event: model.EventSubscriptionStalled,
+		Since: n.Now,
+	}
+	o.InIncident = Join(n.Draft, o)
+	n.PutOutage(o.Name(), o)
+	return o.Incident
 }
 
 func TestJoin_AppliesEachRuleUpToItsDeadline(t *testing.T) {
@@ -144,8 +149,8 @@ func TestReportOn_SplitsAnOutageAtMidnightAndSaysWhatItCovers(t *testing.T) {
 	n := newNight("a", "b")
 	began := n.Now
 	n.pass(3 * time.Hour)
-	CountOutage(n.Draft,
-		&state.Outage{Group: "g", Subscription: "a", Cause: state.NoWorker, Since: began.Add(30 * time.Minute)}, nil)
+	CountStops(n.Draft, &state.Outage{Group: "g", Subscription: "a"},
+		state.Period{From: began.Add(30 * time.Minute), To: n.Now})
 	n.pass(time.Hour)
 	r := ReportOn(&n.State, n.Now, "g", 30)
 	assert.Equal(t, began, r.Since)
@@ -167,39 +172,11 @@ func TestUpdateTotals_CountsEachSizeForItsOwnTime(t *testing.T) {
 	n.pass(20 * time.Minute)
 	n.PutPeer(&state.Peer{Group: "g", ID: "more", Status: model.StatusHealthy, Serves: []string{"b", "c"}})
 	UpdateTotals(n.Draft)
+	n.pass(10 * time.Second)
+	n.PutPeer(&state.Peer{Group: "g", ID: "more", Status: model.StatusHealthy, Serves: []string{"b"}})
+	UpdateTotals(n.Draft)
 	n.pass(10 * time.Minute)
-	assert.EqualValues(t, 20*60+3*10*60, ReportOn(&n.State, n.Now, "g", 1).Total.Wanted)
-}
-
-func TestCountOutage_CountsEachCauseForItsOwnTime(t *testing.T) {
-	t.Parallel()
-	n := newNight("a")
-	stopping := &state.Outage{
-		Group: "g", Subscription: "a", Cause: state.KeepsStopping, Since: n.Now, Down: time.Minute,
-	}
-	n.pass(30 * time.Minute)
-	down := &state.Outage{Group: "g", Subscription: "a", Cause: state.NoWorker, Since: stopping.Since}
-	CountOutage(n.Draft, stopping, down)
-	n.pass(10 * time.Minute)
-	CountOutage(n.Draft, down, nil)
-	assert.EqualValues(t, 11*60, ReportOn(&n.State, n.Now, "g", 1).Total.Down)
-}
-
-func TestCountOutage_LeavesOutWhatAnEarlierIncidentHasHad(t *testing.T) {
-	t.Parallel()
-	n := newNight("a")
-	loop := &state.Outage{
-		Group: "g", Subscription: "a", Cause: state.CrashLoop, Since: n.Now, Event: model.EventSubscriptionOrphaned,
-	}
-	n.pass(5 * time.Minute)
-	n.PutIncident(&state.Incident{
-		ID: "first", Group: "g", Kinds: []model.EventType{model.EventSubscriptionOrphaned},
-		Subscriptions: []string{"a"},
-		StoppedAt:     loop.Since, CalmSince: n.Now, EndedAt: n.Now,
-	})
-	n.pass(time.Minute)
-	CountOutage(n.Draft, nil, loop)
-	assert.Equal(t, 5*time.Minute, loop.Counted)
+	assert.EqualValues(t, 20*60+3*10+2*10*60, ReportOn(&n.State, n.Now, "g", 1).Total.Wanted)
 }
 
 func TestEnd_CountsNothingAsDownThatRunsAgain(t *testing.T) {

@@ -1,7 +1,6 @@
 package incidents
 
 import (
-	"cmp"
 	"crypto/sha256"
 	"encoding/base32"
 	"fmt"
@@ -45,7 +44,7 @@ func Join(d *state.Draft, record Record, more ...string) state.InIncident {
 	if !slices.Contains(r.Kinds, a.Kind) {
 		r.Kinds = append(slices.Clip(r.Kinds), a.Kind)
 	}
-	r.StoppedAt = model.Earlier(r.StoppedAt, troubleBegan(&d.State, &a).UTC())
+	r.StoppedAt = model.Earlier(r.StoppedAt, a.Since.UTC())
 	a.Incident = r.ID
 	return add(d, &r, &a)
 }
@@ -72,41 +71,12 @@ func add(d *state.Draft, r *state.Incident, a *state.OpenAlarm) state.InIncident
 	return state.InIncident{Incident: r.ID, RaisedIn: d.Number}
 }
 
-// troubleBegan returns when the trouble of a new alarm began. Work has stopped when its worker fell silent, and not
-// only at the timeout. A crash loop begins with its first crash, but no time belongs to two incidents.
-func troubleBegan(s *state.State, a *state.OpenAlarm) time.Time {
-	began := a.Since
-	if !a.Kind.IsOfOutage() || a.Subscription == "" {
-		return began
-	}
-	if p := s.Peers.OrphanOwner(a.Group, a.Subscription); p != nil {
-		if o := p.RefTo(p.Episode.Find(a.Subscription)); o.State != model.OrphanResolved {
-			began = model.Earlier(began, model.Later(cmp.Or(o.SilentSince(), began), o.RanUntil))
-		}
-	}
-	for _, r := range earlierOutages(s, a.Group, a.Subscription) {
-		began = model.Later(began, r.CalmSince)
-	}
-	return began
-}
-
-// earlierOutages returns those of a group's last few incidents in which a subscription had an outage.
-func earlierOutages(s *state.State, group, sub string) []*state.Incident {
-	return slices.DeleteFunc(s.Incidents.NewestIn(group, false).First(state.LoopCrashes), func(r *state.Incident) bool {
-		return !slices.Contains(r.Subscriptions, sub) || !slices.ContainsFunc(r.Kinds, model.EventType.IsOfOutage)
-	})
-}
-
 // findsGroupDown reports whether no work of a group gets done, with the alarm that is being raised.
 func findsGroupDown(s *state.State, a *state.OpenAlarm) bool {
 	if a.Kind.Alarm().IsAboutService() {
 		return false
 	}
-	working := s.Tally(a.Group).Working()
-	if a.Kind == model.EventSubscriptionStalled && s.Row(a.Group, a.Subscription).Works() {
-		working--
-	}
-	return working == 0 && (s.Tally(a.Group).Total() > 0 || s.Staff(a.Group) == 0)
+	return s.Tally(a.Group).Working() == 0 && (s.Tally(a.Group).Total() > 0 || s.Staff(a.Group) == 0)
 }
 
 // incidentFor applies the table in the package's comment. It returns nil if the alarm opens a new incident.

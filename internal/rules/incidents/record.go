@@ -106,6 +106,17 @@ func CountOutcome(s *state.State, r *state.Incident, sub string) {
 	}
 }
 
+// CountOwnTime lets an alarm that has just ended count with its own time, unless the stops of its work are measured.
+func CountOwnTime(d *state.Draft, r *state.Incident, a *state.OpenAlarm) {
+	hasStopped := func(sub string) bool {
+		o := d.Outages.Of(a.Group, sub)
+		return o != nil && o.CountsFor == r.ID
+	}
+	if a.Cause == "" && (a.Kind != model.EventSubscriptionStuck || !slices.ContainsFunc(a.Affected, hasStopped)) {
+		r.ResumedAt = d.Now.UTC()
+	}
+}
+
 // End ends an incident that has no alarm left.
 func End(d *state.Draft, old *state.Incident) {
 	r := *old
@@ -119,6 +130,9 @@ func End(d *state.Draft, old *state.Incident) {
 	o.Dismissed = min(o.Dismissed, r.Count-o.Paused)
 	o.Down = min(o.Down, r.Count-o.Paused-o.Dismissed, d.WantedCount(r.Group)-d.Tally(r.Group).Working())
 	o.Running = r.Count - o.Paused - o.Dismissed - o.Down
+	if o.Down > 0 { // its last stop has not ended
+		r.ResumedAt = r.EndedAt
+	}
 	hasWorker := d.Staff(r.Group)+d.Peers.CountWithStatus(r.Group, model.StatusHealthy) > 0
 	if r.Count == 0 && r.FoundDown && !hasWorker { // somebody has accepted that the group has no worker
 		r.Outcome.Dismissed = cmp.Or(r.Outcome.Dismissed, 1)

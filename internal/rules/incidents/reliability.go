@@ -13,8 +13,6 @@ const (
 	day = 24 * time.Hour
 	// DaysKept is how many days a group's totals cover, including today.
 	DaysKept = 90
-	// resizeEvery limits the writes for a group whose subscriptions come and go.
-	resizeEvery = 10 * time.Minute
 	// goneGroupsKept limits the totals of groups that no longer exist.
 	goneGroupsKept = 1000
 )
@@ -38,17 +36,17 @@ func totalsOf(s *state.State, now time.Time, group string, size int) *totals {
 	t := &totals{*cmp.Or(s.Reliabilities.Get(group), &state.Reliability{Group: group, Since: now, CountedTo: now}), now}
 	t.Days = slices.DeleteFunc(slices.Clone(t.Days), func(d state.Day) bool { return d.Date <= DateOf(now)-DaysKept })
 	if size > 0 {
-		t.spread(t.CountedTo, func(d *state.Day, seconds int64) { d.Wanted += seconds * int64(size) })
+		t.spread(t.CountedTo, now, func(d *state.Day, seconds int64) { d.Wanted += seconds * int64(size) })
 	}
 	t.CountedTo = now
 	return t
 }
 
-// spread calls add for each day from a time until now, with the seconds of that period which the day has.
-func (t *totals) spread(from time.Time, add func(d *state.Day, seconds int64)) {
+// spread calls add for each day of a period, with the seconds of that period which the day has.
+func (t *totals) spread(from, until time.Time, add func(d *state.Day, seconds int64)) {
 	from = model.Later(from, model.Later(t.Since, StartOf(DateOf(t.now)-DaysKept+1)))
-	for from.Before(t.now) {
-		to := model.Earlier(StartOf(DateOf(from)+1), t.now)
+	for from.Before(until) {
+		to := model.Earlier(StartOf(DateOf(from)+1), until)
 		add(t.dayOf(from), to.Unix()-from.Unix())
 		from = to
 	}
@@ -64,26 +62,10 @@ func (t *totals) dayOf(at time.Time) *state.Day {
 	return &t.Days[i]
 }
 
-// downtimeOf returns for how long an outage's work has been down by its current cause.
-func downtimeOf(o *state.Outage, now time.Time) time.Duration {
-	if o.Cause == state.KeepsStopping {
-		return o.DownUntil(now)
+func (t *totals) addStop(o *state.Outage, stop state.Period, size int) {
+	if o.Subscription != state.AnyWork || size == 0 { // otherwise the subscriptions have stops of their own
+		t.spread(stop.From, stop.To, func(d *state.Day, seconds int64) { d.Down += seconds })
 	}
-	return now.Sub(o.Since)
-}
-
-// addOutage adds the part of an outage that is not counted yet.
-func (t *totals) addOutage(o *state.Outage, size int) {
-	down := downtimeOf(o, t.now) - o.Counted
-	if down <= 0 || o.Subscription == state.AnyWork && size > 0 { // the subscriptions have outages of their own
-		return
-	}
-	from := t.now.Add(-down)
-	if o.Cause == state.KeepsStopping { // the work has run between its stops
-		from = model.Earlier(from, o.Since)
-	}
-	share := down.Seconds() / t.now.Sub(from).Seconds()
-	t.spread(from, func(d *state.Day, seconds int64) { d.Down += int64(share * float64(seconds)) })
 }
 
 func (t *totals) store(d *state.Draft) {
@@ -91,35 +73,34 @@ func (t *totals) store(d *state.Draft) {
 	d.PutReliability(t.Group, &t.Reliability)
 }
 
-// CountOutage adds an outage to its group's totals when its alarm ends or gets another cause, and sets the Counted of
-// the next record. Either may be nil.
-func CountOutage(d *state.Draft, old, next *state.Outage) {
-	switch {
-	case !old.Raised() && next.Raised() && next.Cause == state.KeepsStopping:
-		for _, r := range earlierOutages(&d.State, next.Group, next.Subscription) {
-			next.Counted += max(r.CalmSince.Sub(model.Later(r.StoppedAt, next.Since)), 0)
-		}
-	case !old.Raised() && next.Raised():
-		a, _ := next.Alarm()
-		next.Counted = troubleBegan(&d.State, &a).Sub(next.Since)
-	case old.Raised() && (!next.Raised() || next.Cause != old.Cause):
-		t := totalsOf(&d.State, d.Now, old.Group, d.KnownSize(old.Group))
-		t.addOutage(old, d.KnownSize(old.Group))
-		t.store(d)
-		if next.Raised() {
-			next.Counted = downtimeOf(next, d.Now)
-		}
+// CountStops adds times in which an outage's work was not done to its group's totals, and to its incident.
+func CountStops(d *state.Draft, o *state.Outage, stops ...state.Period) {
+	if len(stops) == 0 {
+		return
+	}
+	t := totalsOf(&d.State, d.Now, o.Group, d.KnownSize(o.Group))
+	for _, stop := range stops {
+		t.addStop(o, stop, d.KnownSize(o.Group))
+	}
+	t.store(d)
+	if old := d.Incidents.Get(o.CountsFor); old.IsOpen() {
+		r := *old
+		r.StoppedAt = model.Earlier(r.StoppedAt, stops[0].From)
+		r.ResumedAt = model.Later(r.ResumedAt, stops[len(stops)-1].To)
+		d.PutIncident(&r)
 	}
 }
 
-// OutageOf returns the outage of work that is failing or too far behind, or nil for any other stall.
-func OutageOf(s *state.Stall) *state.Outage {
-	if s.Reason == "" {
-		return nil
+// EndStop ends a subscription's lasting stop at a time that may have passed.
+func EndStop(d *state.Draft, group, sub string, at time.Time) {
+	old := d.Outages.Of(group, sub)
+	if old == nil || !old.IsDown {
+		return
 	}
-	return &state.Outage{
-		Group: s.Group, Subscription: s.Subscription, Cause: state.OutageCause(s.Reason), Since: s.Since,
-	}
+	o := *old
+	o.IsDown, o.CountedTo = false, model.Later(at, old.CountedTo).UTC()
+	CountStops(d, &o, state.Period{From: old.CountedTo, To: o.CountedTo})
+	d.PutOutage(o.Name(), &o)
 }
 
 func countIncident(d *state.Draft, group string) {
@@ -154,7 +135,8 @@ func updateTotals(d *state.Draft, group string) {
 	case old == nil && size == 0:
 	case old != nil && !exists && !slices.ContainsFunc(old.Days, hasIncidents):
 		d.PutReliability(group, nil)
-	case old == nil, old.Gone == exists, size != d.KnownSize(group) && d.Now.Sub(old.CountedTo).Abs() >= resizeEvery:
+	// The totals count whole seconds, so further changes within one lose nothing.
+	case old == nil, old.Gone == exists, size != d.KnownSize(group) && d.Now.Unix() != old.CountedTo.Unix():
 		totalsOf(&d.State, d.Now, group, d.KnownSize(group)).store(d)
 	}
 }
@@ -186,12 +168,9 @@ func ReportOn(s *state.State, now time.Time, group string, days int) Report {
 	size := s.WantedCount(group)
 	t := totalsOf(s, now, group, size)
 	for _, o := range s.Outages.All(group) {
-		if o.Raised() {
-			t.addOutage(o, size)
+		if o.IsDown {
+			t.addStop(o, state.Period{From: o.CountedTo, To: t.now}, size)
 		}
-	}
-	for _, stall := range s.Stalls.OfWorkIn(group) {
-		t.addOutage(OutageOf(stall), size)
 	}
 	r := Report{Group: group, Since: model.Later(model.Earlier(t.Since, t.now), StartOf(DateOf(now)-int64(days)+1))}
 	for date := DateOf(r.Since); date <= DateOf(now); date++ {

@@ -1,6 +1,8 @@
 package notify
 
 import (
+	"cmp"
+	"fmt"
 	"slices"
 	"time"
 
@@ -11,45 +13,62 @@ import (
 // Alarm is one kind of problem that needs a person's attention. One type of event raises it, and another ends it.
 type Alarm struct {
 	*model.AlarmSpec
-	AlarmQueries
 
 	Raised model.EventType
 }
 
-// queriesOf says where the records of an alarm are.
-func queriesOf(raised model.EventType) AlarmQueries {
-	switch raised { //nolint:exhaustive // only the types that raise an alarm
-	case model.EventSubscriptionUnserved, model.EventSubscriptionOrphaned:
-		return outageQueries(raised)
-	case model.EventSubscriptionStuck, model.EventSubscriptionOverdue:
-		return peerQueries(raised)
-	case model.EventSubscriptionUnderstaffed:
-		return staffingQueries()
-	case model.EventRolloutFailing:
-		return rolloutQueries()
-	case model.EventSubscriptionStalled:
-		return stallQueries()
-	case model.EventSubscriptionConflict:
-		return conflictQueries()
-	case model.EventSubscriptionRewound, model.EventSubscriptionUnsaved:
-		return checkpointQueries(raised)
-	case model.EventStoreFilling:
-		return serviceQueries(storeFillingAlarm)
-	case model.EventBusUnavailable:
-		return serviceQueries(raisedBusAlarm)
-	case model.EventDetectionSuspended:
-		return serviceQueries(raisedSuspensionAlarm)
-	case model.EventWebhookBroken:
-		return brokenWebhookQueries()
+// maxSampled limits the records that are read for one alarm.
+const maxSampled = 200
+
+// CountIn counts the subscriptions or workers that have the alarm, in an incident or a group. For an alarm about
+// neither, it returns 0 or 1.
+func (a *Alarm) CountIn(s *state.State, key state.AlarmKey) int {
+	n := s.OpenAlarms.Count(key, a.Raised)
+	if n > 0 && a.Raised == model.EventSubscriptionUnderstaffed { // one record counts all missing workers
+		return s.Staffings.Of(key.Group).Missing
 	}
-	panic("no queries for the alarm " + raised)
+	return n
+}
+
+// Open is CountIn for a whole group.
+func (a *Alarm) Open(s *state.State, group string) int {
+	return a.CountIn(s, state.AlarmKey{Group: group})
+}
+
+// isOfEach reports whether each subscription has the alarm by itself.
+func (a *Alarm) isOfEach() bool {
+	return a.Noun == model.NounSubscription || a.Noun == model.NounCheckpoint
+}
+
+// endsAsWhole reports whether a single event ends the alarm for all subscriptions that earlier events have named.
+func (a *Alarm) endsAsWhole() bool {
+	return !a.isOfEach() || a.Raised == model.EventSubscriptionOrphaned
+}
+
+// since returns when the alarm began that is open now for one of an event's subscriptions.
+func (a *Alarm) since(s *state.State, e *model.EventData, sub string) (_ time.Time, open bool) {
+	about := sub
+	if !a.isOfEach() {
+		about = cmp.Or(e.WebhookID, e.InstanceID)
+	}
+	found := s.OpenAlarms.Of(e.Group, a.Raised, about)
+	if found == nil {
+		return time.Time{}, false
+	}
+	return found.Since, a.Raised != model.EventSubscriptionOrphaned || found.Subject == e.InstanceID
+}
+
+// DescribeShortage compares a group's workers with its min_workers.
+func DescribeShortage(s *state.State, group string) string {
+	needed := cmp.Or(s.Workloads.Of(group).MinWorkers, new(0))
+	return fmt.Sprintf("min_workers is %d, and the group has %d at work", *needed, s.Staff(group))
 }
 
 var alarms = func() (all []Alarm) { //nolint:gochecknoglobals // a constant table, which is read for each event
 	specs := model.EventSpecs()
 	for i := range specs {
 		if spec := &specs[i]; spec.Alarm != nil {
-			all = append(all, Alarm{spec.Alarm, queriesOf(spec.Type), spec.Type})
+			all = append(all, Alarm{spec.Alarm, spec.Type})
 		}
 	}
 	slices.SortStableFunc(all, func(a, b Alarm) int { return a.Rank - b.Rank })

@@ -124,26 +124,3 @@ func AlarmsReachNobody(s *state.State) bool {
 		return lost
 	})
 }
-
-func brokenWebhookQueries() AlarmQueries {
-	return AlarmQueries{
-		Open: func(s *state.State, group string) int { return s.Webhooks.BrokenOf(group).Len },
-		Oldest: func(s *state.State, group string) (time.Time, string) {
-			broken := s.Webhooks.BrokenOf(group)
-			byAge := broken.First(broken.Len)
-			oldest, newest := byAge[0], byAge[len(byAge)-1]
-			reason := WhyBroken(newest) // people have already heard of the others
-			if broken.Len > 1 {
-				reason += fmt.Sprintf(" `coordsvc webhook list` shows all %d broken webhooks of its owner.", broken.Len)
-			}
-			return oldest.BrokenSince, reason
-		},
-		since: func(s *state.State, about *model.EventData, _ string) (time.Time, bool) {
-			if w := s.Webhooks.Get(about.WebhookID); w.Broken() {
-				return w.BrokenSince, true
-			}
-			return time.Time{}, false
-		},
-		endsAsWhole: true,
-	}
-}

@@ -77,7 +77,7 @@ func rankOf(e *model.Event) state.Rank {
 
 // subjectsOf returns the subscriptions that an event is about. It returns nil if the event applies to a whole alarm.
 func subjectsOf(e *model.Event) []string {
-	if alarm := AlarmOf(e.Type); alarm != nil && alarm.endsAsWhole {
+	if alarm := AlarmOf(e.Type); alarm != nil && alarm.endsAsWhole() {
 		return nil
 	}
 	return e.Data.SubscriptionNames()

@@ -24,8 +24,6 @@ func UpdateStoreAlarm(d *state.Draft, f model.Fill) {
 	}
 }
 
-func storeFillingAlarm(s *state.State) *state.ServiceAlarm { return s.StoreAlarms.Filling() }
-
 const (
 	busAlarmAfter = 30 * time.Second
 	// busSteadyAfter is how long the bus must work before its alarm ends. It also gives a new leader time to notice
@@ -65,15 +63,8 @@ func UpdateBusAlarm(d *state.Draft, reason error) {
 	}
 }
 
-func raisedBusAlarm(s *state.State) *state.ServiceAlarm {
-	if r := s.BusAlarms.Current(); r != nil && r.Raised {
-		return &r.ServiceAlarm
-	}
-	return nil
-}
-
 // IsBusAlarmOpen reports whether bus.unavailable is raised.
-func IsBusAlarmOpen(s *state.State) bool { return raisedBusAlarm(s) != nil }
+func IsBusAlarmOpen(s *state.State) bool { return AlarmOf(model.EventBusUnavailable).Open(s, "") > 0 }
 
 // CanWarnPeople reports whether a crash would be detected, and an alarm would reach people. The dead man's switch is
 // pinged only while that is true.

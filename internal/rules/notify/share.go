@@ -20,7 +20,7 @@ type Share struct {
 // ShareOf returns what a webhook should know of an incident now.
 func ShareOf(s *state.State, w *state.Webhook, key state.AlarmKey) Share {
 	share := Share{s: s, key: key}
-	share.Kinds = slices.DeleteFunc(KindsIn(s, key.Incident), func(a *Alarm) bool { return !takes(w, a, key.Group) })
+	share.Kinds = slices.DeleteFunc(KindsIn(s, key), func(a *Alarm) bool { return !takes(w, a, key.Group) })
 	// An alarm of which the webhook takes only the end must not keep it from hearing of the others.
 	if isTold := func(a *Alarm) bool { return Subscribes(w, a.Raised) }; slices.ContainsFunc(share.Kinds, isTold) {
 		share.Kinds = slices.DeleteFunc(share.Kinds, func(a *Alarm) bool { return !isTold(a) })
@@ -32,9 +32,9 @@ func ShareOf(s *state.State, w *state.Webhook, key state.AlarmKey) Share {
 }
 
 // KindsIn returns the kinds of an incident's open alarms, the most urgent first.
-func KindsIn(s *state.State, incident string) (kinds []*Alarm) {
+func KindsIn(s *state.State, key state.AlarmKey) (kinds []*Alarm) {
 	for i := range alarms {
-		if s.OpenAlarms.Count(incident, alarms[i].Raised) > 0 {
+		if s.OpenAlarms.Count(key, alarms[i].Raised) > 0 {
 			kinds = append(kinds, &alarms[i])
 		}
 	}
@@ -54,30 +54,18 @@ func takes(w *state.Webhook, a *Alarm, group string) bool {
 		(Subscribes(w, a.Raised) || w.Format != state.FormatPagerDuty && Subscribes(w, a.Ended))
 }
 
-// CountIn is like Open for one incident.
-func (a *Alarm) CountIn(s *state.State, key state.AlarmKey) int {
-	n := s.OpenAlarms.Count(key.Incident, a.Raised)
-	switch {
-	case n == 0:
-		return 0
-	case a.Raised == model.EventSubscriptionUnderstaffed: // one record counts all missing workers
-		return a.Open(s, key.Group)
-	}
-	return min(n, a.Open(s, key.Group)) // several workers may stall on one subscription
-}
-
 // RaisedAfter returns up to n subscriptions or workers whose alarm was raised after a ledger entry. It names only those
 // of the most urgent kind, the newest first. Any other new alarm appears as "".
 func (v *Share) RaisedAfter(entry uint64, n int) (names []string) {
 	for i, kind := range v.Kinds {
-		for a := range v.s.OpenAlarms.Newest(v.key.Incident, kind.Raised) {
+		for a := range v.s.OpenAlarms.Newest(v.key, kind.Raised) {
 			if a.RaisedIn <= entry && entry > 0 || len(names) >= n {
 				break
 			}
 			if i > 0 && !kind.Raised.IsOfOutage() { // outages are the most urgent, and count as one kind
 				return append(names, "")
 			}
-			names = append(names, state.Without(kind.namesOf(v.s, v.key.Group, &a), names)...)
+			names = append(names, state.Without(kind.namesOf(v.s, v.key.Group, a), names)...)
 		}
 	}
 	return names[:min(len(names), n)]
@@ -104,8 +92,8 @@ func (a *Alarm) namesOf(s *state.State, group string, open *state.OpenAlarm) (na
 func (v *Share) eventFor(d *state.Draft) (e model.Event) {
 	for _, kind := range v.Kinds {
 		read := 0
-		for a := range v.s.OpenAlarms.Newest(v.key.Incident, kind.Raised) {
-			e = kind.eventOf(v.s, v.key.Group, &a)
+		for a := range v.s.OpenAlarms.Newest(v.key, kind.Raised) {
+			e = kind.eventOf(v.s, v.key.Group, a)
 			if matchingSilence(d, &e) == nil {
 				return e
 			}
@@ -127,7 +115,7 @@ func (a *Alarm) eventOf(s *state.State, group string, open *state.OpenAlarm) mod
 	case a.Raised == model.EventSubscriptionUnderstaffed:
 		data.Peers = names
 	case a.IsAboutWorkers():
-		data.InstanceID, data.Subscriptions = open.Subject, s.PeerAlarms.Of(group, open.Subject, a.Raised).Subscriptions
+		data.InstanceID, data.Subscriptions = open.Subject, open.Affected
 	default:
 		data.InstanceID, data.Subscriptions = open.Subject, names
 	}

@@ -43,7 +43,7 @@ type Interruption struct {
 // detection.suspended.
 func UpdateSuspensionAlarm(d *state.Draft, i Interruption) {
 	old := d.Suspensions.Current()
-	wasRaised := raisedSuspensionAlarm(&d.State) != nil
+	wasRaised := old != nil && old.Raised
 	if !d.Now.Before(i.WorksAt) || !wasRaised && IsBusAlarmOpen(&d.State) {
 		if old != nil {
 			d.PutSuspension(nil)
@@ -72,11 +72,4 @@ func UpdateSuspensionAlarm(d *state.Draft, i Interruption) {
 	if r.Raised && !wasRaised {
 		d.Emit(model.EventDetectionSuspended, model.EventData{Incident: r.Incident, Reason: r.Reason})
 	}
-}
-
-func raisedSuspensionAlarm(s *state.State) *state.ServiceAlarm {
-	if r := s.Suspensions.Current(); r != nil && r.Raised {
-		return &r.ServiceAlarm
-	}
-	return nil
 }

@@ -98,12 +98,12 @@ func lacksAnyWorker(d *state.Draft, group string) bool {
 }
 
 // detectLostGroup keeps the outage that NoteIdleCrash has begun, until a worker joins or the last one is forgotten.
-func (r *review) detectLostGroup() (cause state.OutageCause, since time.Time) {
+func (r *review) detectLostGroup() state.OutageCause {
 	if !lacksAnyWorker(r.d, r.Group) || r.d.Peers.LookUp(r.Group, r.Worker) == nil {
 		r.Stops = state.Stops{}
 	}
 	if r.StoppedAt.IsZero() || !r.Raised() && !r.isDue(r.StoppedAt.Add(r.workload.AlertAfter)) {
-		return "", time.Time{}
+		return ""
 	}
-	return state.LastWorkerLost, r.StoppedAt
+	return state.LastWorkerLost
 }

@@ -8,31 +8,32 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
-	"github.com/coordsvc/coordsvc/internal/model/spelling"
 	"github.com/coordsvc/coordsvc/internal/rules/notify"
-	"github.com/coordsvc/coordsvc/internal/rules/peers"
+	"github.com/coordsvc/coordsvc/internal/rules/outages/causes"
 	"github.com/coordsvc/coordsvc/internal/rules/placement"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// An alarm has one of two spellings, and ends under the one with which it began.
+// An alarm ends under the spelling with which it began. If a new cause needs another, one alarm ends and the next begins.
 //
-//	the work is                     raised by              ended by
-//	------------------------------  ---------------------  ---------------------------------------------------------
-//	declared, a member or placed    subscription.unserved  subscription.served, for each subscription
-//	anything else                   subscription.orphaned  subscription.orphaned_ended, for all of a worker's at once
+//	the work is                   raised by              ended by
+//	----------------------------  ---------------------  ---------------------------------------------------------
+//	stalled                       subscription.stalled   subscription.stall_ended, for each subscription
+//	declared, a member or placed  subscription.unserved  subscription.served, for each subscription
+//	anything else                 subscription.orphaned  subscription.orphaned_ended, for all of a worker's at once
 
 func newAlarm(d *state.Draft, o *state.Outage, cause state.OutageCause, since time.Time) state.OutageAlarm {
+	events := causes.Of(cause).Events
 	a := state.OutageAlarm{
-		Cause: cause, Since: since.UTC(), RaisedAt: d.Now.UTC(),
-		Event: model.EventSubscriptionOrphaned, InstanceID: o.Worker,
+		Cause: cause, Since: since.UTC(), RaisedAt: d.Now.UTC(), Event: events[len(events)-1], InstanceID: o.Worker,
 	}
 	x := d.Placements.LookUp(o.Group, o.Subscription)
 	w := d.Workloads.Of(o.Group)
-	if x == nil && w.Jobs[o.Subscription] == 0 && (o.Subscription != state.AnyWork || len(w.Subscriptions) == 0) {
+	isDeclared := x != nil || w.Jobs[o.Subscription] > 0 || o.Subscription == state.AnyWork && len(w.Subscriptions) > 0
+	if !isDeclared || len(events) == 1 {
 		return a
 	}
-	a.Event = model.EventSubscriptionUnserved
+	a.Event = events[0]
 	// This event names the worker only for a silence, and then only if the worker's loss is the cause.
 	k := model.SubscriptionKey{Group: o.Group, Subscription: o.Subscription}
 	if x != nil && x.Failed() || !notify.SilencesWorker(d, k, o.Worker) {
@@ -51,22 +52,47 @@ type eventBatch struct {
 	ended map[string][]*state.Outage
 }
 
-// isNews reports whether a changed outage raises its alarm, or repeats it with another cause.
+// isSameAlarm reports whether a changed outage keeps the alarm that it had.
+func isSameAlarm(old, o *state.Outage) bool {
+	return old.Raised() && o.Raised() && o.Event == old.Event
+}
+
+// isNews reports whether a changed outage raises an alarm, or repeats it with another cause.
 func isNews(old, o *state.Outage) bool {
-	return o.Raised() && (!old.Raised() || o.Cause != old.Cause && o.Cause != state.NoWorker)
+	return o.Raised() && (!isSameAlarm(old, o) || o.Cause != old.Cause && o.Cause != state.NoWorker)
 }
 
 // add emits what a changed outage has to tell. Either record may be nil.
 func (b *eventBatch) add(old, o *state.Outage) {
-	switch {
-	case isNews(old, o):
-		data := model.EventData{Detail: detailOf(b.d, o), CrashLoop: o.Cause == state.CrashLoop}
-		if o.Event == model.EventSubscriptionUnserved {
-			data.Reason = reasonOf(&b.d.State, o)
-		}
-		b.merge(o.Event, o, &data)
-	case o.Raised() || !old.Raised():
-	case old.Event == model.EventSubscriptionUnserved:
+	if old.Raised() && !isSameAlarm(old, o) {
+		b.addEnd(old)
+	}
+	if !isNews(old, o) {
+		return
+	}
+	detail := model.TruncateDetail(causes.Of(o.Cause).Detail(b.d, o))
+	if o.Event == model.EventSubscriptionStalled {
+		s := b.d.Stalls.Oldest(o.Group, o.Subscription)
+		b.d.Emit(o.Event, model.EventData{
+			Group: o.Group, InstanceID: o.InstanceID, Subscription: o.Subscription, Position: &s.Position,
+			ProgressAt: model.OptionalTime(s.Since), BehindSeconds: s.BehindSeconds, Reason: detail, Incident: o.Incident,
+		})
+		return
+	}
+	data := model.EventData{Detail: detail, CrashLoop: o.Cause == state.CrashLoop}
+	if o.Event == model.EventSubscriptionUnserved {
+		data.Reason = reasonOf(&b.d.State, o)
+	}
+	b.merge(o.Event, o, &data)
+}
+
+func (b *eventBatch) addEnd(old *state.Outage) {
+	switch old.Event { //nolint:exhaustive // the types of causes.All
+	case model.EventSubscriptionStalled:
+		b.d.Emit(model.EventSubscriptionStallEnded, model.EventData{
+			Group: old.Group, InstanceID: old.InstanceID, Subscription: old.Subscription, Incident: old.Incident,
+		})
+	case model.EventSubscriptionUnserved:
 		b.merge(model.EventSubscriptionServed, old, &model.EventData{Reason: reasonOfEnd(&b.d.State, old)})
 	default:
 		if b.ended == nil {
@@ -141,37 +167,4 @@ func reasonOfEnd(s *state.State, o *state.Outage) string {
 		return "retired"
 	}
 	return "served"
-}
-
-// detailOf says what has caused an alarm, or returns "" if the worker has simply left.
-func detailOf(d *state.Draft, o *state.Outage) (text string) {
-	switch o.Cause {
-	case state.JobInTrouble:
-		text = "the job " + peers.DescribeJob(d.Jobs.Get(o.Name()), d.Now)
-	case state.CrashLoop:
-		text = "its workers " + d.Crashes.Get(o.Name()).String()
-	case state.SharedID:
-		text = "two processes use the id " + o.Worker
-	case state.KeepsStopping:
-		text = "the work " + DescribeStops(o, d.Now)
-	case state.NoWorker, state.LastWorkerLost:
-		if r := d.Refusals.Of(model.PeerKey{Group: o.Group, InstanceID: o.Worker}, model.MessageHeartbeat); r != nil {
-			text = r.String()
-		}
-	}
-	return model.TruncateDetail(text)
-}
-
-// DescribeStops says how much the stops of an outage have cost, as a phrase that follows the subscription's name.
-func DescribeStops(o *state.Outage, now time.Time) string {
-	count := o.Count
-	if !o.StoppedAt.IsZero() {
-		count++
-	}
-	length := spelling.Age(o.DownUntil(now))
-	if !o.InOrder { // a crash or a drop counts only from when it was noticed
-		length = "at least " + length
-	}
-	return "has stopped " + spelling.WithCommas(count) + " times in " + spelling.Age(now.Sub(o.FirstAt)) +
-		", and was down for " + length + " of that"
 }

@@ -2,10 +2,12 @@ package outages
 
 import (
 	"cmp"
+	"slices"
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/rules/incidents"
+	"github.com/coordsvc/coordsvc/internal/rules/outages/causes"
 	"github.com/coordsvc/coordsvc/internal/rules/peers"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
@@ -39,16 +41,18 @@ func update(d *state.Draft, name string, events *eventBatch) {
 	r.dismissExpired()
 	next := r.run()
 	d.ReviewOutageAt(name, r.Worker, r.again)
-	if !state.Differs(old, next) {
+	if !state.Differs(old, next) && len(r.ended) == 0 {
 		return
 	}
 	switch {
-	case isNews(old, next) && old.Raised():
-		next.InIncident = incidents.Repeat(d, next)
-	case isNews(old, next):
-		next.InIncident = incidents.Join(d, next)
+	case !isNews(old, next):
+	case isSameAlarm(old, next):
+		r.InIncident = incidents.Repeat(d, next)
+	default:
+		r.InIncident = incidents.Join(d, next)
 	}
-	incidents.CountOutage(d, old, next)
+	r.CountsFor = cmp.Or(r.Incident, r.CountsFor)
+	incidents.CountStops(d, &r.Outage, r.ended...)
 	d.PutOutage(name, next)
 	events.add(old, next)
 }
@@ -61,44 +65,56 @@ type review struct {
 	workload model.Workload
 	// again is when the result may change even if nothing else does, or zero.
 	again time.Time
+	// ended has the stops that the totals lack.
+	ended []state.Period
 }
 
+// run returns the review's own record, or nil if none is needed.
 func (r *review) run() *state.Outage {
-	cause, since := r.detect()
+	cause := r.detect()
+	if stall := r.d.Stalls.Oldest(r.Group, r.Subscription); cause == "" && stall != nil {
+		cause, r.Worker = state.Stalled, stall.InstanceID
+	}
+	began := r.measure(cause != "")
 	switch {
 	case cause == "":
 		r.OutageAlarm = state.OutageAlarm{}
-	case r.Raised():
+	case slices.Contains(causes.Of(cause).Events, r.Event):
 		r.Cause = cause
 	default:
-		r.OutageAlarm = newAlarm(r.d, &r.Outage, cause, since)
+		r.OutageAlarm = newAlarm(r.d, &r.Outage, cause, began)
 	}
-	if !r.Raised() && !r.needsRecord() {
+	if r.Raised() || r.needsRecord() {
+		return &r.Outage
+	}
+	r.Stops = state.Stops{}
+	// The measurement outlasts the alarm, so that the next alarm does not count the same stops.
+	if !r.IsDown && r.hasReached(r.CountedTo.Add(longestStop)) {
 		return nil
 	}
 	return &r.Outage
 }
 
-// detect returns why the alarm is open, and since when, or "".
-func (r *review) detect() (cause state.OutageCause, since time.Time) {
+// detect returns why the work needs a person for lack of a steady worker, or "".
+func (r *review) detect() state.OutageCause {
 	job, streak := r.d.Jobs.Of(r.Group, r.Subscription), r.d.Crashes.Of(r.Group, r.Subscription)
 	switch {
 	case job != nil:
 		r.Stops = state.Stops{}
 		r.Worker = job.Runner
-		if job.Trouble != "" && (r.Raised() || r.isDue(peers.JobTroubleDue(&r.d.State, job))) {
-			return state.JobInTrouble, job.DownSince
+		if job.Trouble != "" && (r.LacksWorker() || r.isDue(peers.JobTroubleDue(&r.d.State, job))) {
+			return state.JobInTrouble
 		}
-		return "", time.Time{}
+		return ""
 	case streak.IsLoop():
 		if r.Subscription != state.AnyWork {
 			r.Stops = state.Stops{} // a repair of the loop must end the alarm
 		}
 		r.Worker = cmp.Or(r.Worker, streak.Last.ID)
 		if streak.Last.SharedID {
-			return state.SharedID, streak.Since
+			return state.SharedID
 		}
-		return state.CrashLoop, streak.Since
+		return state.CrashLoop
 	case r.Subscription == state.AnyWork:
 		return r.detectLostGroup()
 	}
@@ -106,11 +122,11 @@ func (r *review) detect() (cause state.OutageCause, since time.Time) {
 	r.addUp(&w)
 	switch {
 	case r.keepsStopping():
-		return state.KeepsStopping, r.FirstAt
+		return state.KeepsStopping
 	case !w.downSince.IsZero() && (r.staysOpen(&w) || r.isDue(w.alarmAt)):
-		return state.NoWorker, w.downSince
+		return state.NoWorker
 	}
-	return "", time.Time{}
+	return ""
 }
 
 // staysOpen reports whether work that is down keeps the alarm that it has. A team can end the alarm about an orphan by
@@ -118,7 +134,7 @@ func (r *review) detect() (cause state.OutageCause, since time.Time) {
 func (r *review) staysOpen(w *work) bool {
 	isAllowed := r.Event == model.EventSubscriptionOrphaned && r.hasNewSettings() &&
 		r.d.Now.Before(w.downSince.Add(r.workload.AlertAfter))
-	return r.Raised() && !isAllowed
+	return r.LacksWorker() && !isAllowed
 }
 
 // hasNewSettings reports whether the workload has changed during the alarm.

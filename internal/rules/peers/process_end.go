@@ -39,6 +39,12 @@ func trackProcessEnd(d *state.Draft, old, p *state.Peer) {
 	}
 	end := processEndBetween(d, old, p)
 	updateRuns(d, old, p, &end)
+	if old.Placed() && isReplaced(old, p) {
+		if d.LastSignsOfReplaced == nil {
+			d.LastSignsOfReplaced = map[string]time.Time{}
+		}
+		d.LastSignsOfReplaced[p.Name()] = model.Later(end.EndedAt, old.DisconnectedAt)
+	}
 	if end.How != 0 && end.How != exitKindOf(old) { // a drain causes many writes, but its end must be counted only once
 		queueExitForStreaks(d, old, p, new(end))
 		d.EnqueueExit(state.Exit{Old: old, Next: p, End: &end})

@@ -1,6 +1,7 @@
 package peers
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -58,8 +59,8 @@ func mayStall(p *state.Peer, sub string) bool {
 	return p != nil && (!p.Gone() || p.Leaving()) && slices.Contains(p.Reported, sub)
 }
 
-// MarkStalled records that a subscription has not advanced or reported for too long, and emits subscription.stalled.
-func MarkStalled(d *state.Draft, s *state.Stall, behindSeconds float64) {
+// MarkStalled records that a subscription has not advanced or reported for too long.
+func MarkStalled(d *state.Draft, s *state.Stall) {
 	if d.Stalls.Get(s.Name()) != nil || d.Stalls.OfWork(s.Group, s.Subscription) != nil ||
 		!mayStall(d.Peers.Get(state.Name(s.Group, s.InstanceID)), s.Subscription) {
 		return
@@ -71,11 +72,7 @@ func MarkStalled(d *state.Draft, s *state.Stall, behindSeconds float64) {
 		EndStall(d, earlier)
 		s.Since = earlier.Since
 	}
-	reason := "not_moving"
-	if s.Reports != 0 {
-		reason = "not_reporting"
-	}
-	beginStall(d, s, reason, behindSeconds)
+	beginStall(d, s)
 }
 
 // MarkPostponed records a stall for a step that has failed, and whose next attempt is far in the future.
@@ -84,17 +81,13 @@ func MarkPostponed(d *state.Draft, x *state.Placement, failedAt time.Time) {
 		beginStall(d, &state.Stall{
 			Group: x.Group, InstanceID: x.Last, Subscription: x.Subscription, Since: failedAt, RunEnded: true,
 			Postponed: true,
-		}, "retry_postponed", 0)
+		})
 	}
 }
 
-func beginStall(d *state.Draft, s *state.Stall, reason string, behindSeconds float64) {
-	s.InIncident = incidents.Join(d, s)
+func beginStall(d *state.Draft, s *state.Stall) {
+	s.NoticedAt = d.Now.UTC()
 	d.PutStall(s.Name(), s)
-	d.Emit(model.EventSubscriptionStalled, model.EventData{
-		Group: s.Group, InstanceID: s.InstanceID, Subscription: s.Subscription, Position: &s.Position,
-		ProgressAt: model.OptionalTime(s.Since), BehindSeconds: behindSeconds, Reason: reason, Incident: s.Incident,
-	})
 }
 
 // StallsBySubscription returns the names of a group's stalls, by their subscription.
@@ -119,16 +112,26 @@ func EndStalls(d *state.Draft, names []string) (rest []string) {
 	return nil
 }
 
-// EndStall deletes a stall, and emits its end.
-func EndStall(d *state.Draft, s *state.Stall) {
-	incidents.CountOutage(d, incidents.OutageOf(s), nil)
+// EndStall deletes a stall that ends now.
+func EndStall(d *state.Draft, s *state.Stall) { EndStallAt(d, s, d.Now) }
+
+// EndStallAt deletes a stall that is known to have ended at a time.
+func EndStallAt(d *state.Draft, s *state.Stall, at time.Time) {
 	d.PutStall(s.Name(), nil)
+	if !d.Stalls.Any(s.Group, s.Subscription) {
+		incidents.EndStop(d, s.Group, s.Subscription, at)
+	}
 	if step := d.Checkpoints.LookUp(s.Group, s.Subscription).Step(); step != nil && step.Errors > 0 && !s.Postponed {
 		d.EnqueuePlacement(state.Name(s.Group, s.Subscription)) // a hang may have ended in a postponed retry
 	}
-	d.Emit(model.EventSubscriptionStallEnded, model.EventData{
-		Group: s.Group, InstanceID: s.InstanceID, Subscription: s.Subscription, Incident: s.Incident,
-	})
+}
+
+// leftAt returns when a peer has stopped the run of a stall. A successor may have been at work since then.
+func leftAt(d *state.Draft, p *state.Peer) time.Time {
+	if p != nil && p.TimedOut() {
+		return cmp.Or(p.LastSeen, d.Now)
+	}
+	return d.Now
 }
 
 // UpdateStalls handles the stalls of the subscriptions that a peer no longer runs. A stall is kept for the next run if
@@ -147,7 +150,7 @@ func UpdateStalls(d *state.Draft, name string, p *state.Peer) {
 		}
 		x := d.Placements.Get(state.Name(s.Group, s.Subscription))
 		if !isRunExpected(x) || d.Stalls.FromEndedRun(s.Group, s.Subscription) != nil {
-			EndStall(d, s)
+			EndStallAt(d, s, leftAt(d, p))
 			continue
 		}
 		lingering := *s

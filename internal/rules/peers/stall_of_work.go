@@ -9,11 +9,11 @@ import (
 
 // MarkWorkStalled begins such a stall, and reports whether it has. A subscription has at most one, and gets none while
 // it is paused, has no worker, or is stalled on one.
-func MarkWorkStalled(d *state.Draft, s *state.Stall, behindSeconds float64) bool {
+func MarkWorkStalled(d *state.Draft, s *state.Stall) bool {
 	if row := d.Row(s.Group, s.Subscription); row != state.RowRunning && row != state.RowHandingOver {
 		return false
 	}
-	beginStall(d, s, string(s.Reason), behindSeconds)
+	beginStall(d, s)
 	return true
 }
 

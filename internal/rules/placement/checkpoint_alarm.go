@@ -62,7 +62,6 @@ func (o *placementUpdate) updateUnsavedAlarm() {
 	}
 }
 
-
 // AcceptRewinds ends the alarm subscription.rewound for subscriptions that are to continue from their older
 // checkpoints. It returns those that did not fit into the ledger entry.
 func AcceptRewinds(d *state.Draft, group string, subs []string) (rest []string) {

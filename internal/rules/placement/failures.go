@@ -1,6 +1,7 @@
 package placement
 
 import (
+	"cmp"
 	"iter"
 	"time"
 
@@ -29,7 +30,7 @@ func (o *placementUpdate) crash(p *state.Peer) {
 		cause = p.Placement.CrashCause
 	}
 	o.setRunEnd(model.RunCrashed, cause)
-	run := o.recordRun(model.Later(p.LastSeen, p.DisconnectedAt))
+	run := o.recordRun(cmp.Or(o.d.LastSignsOfReplaced[p.Name()], model.Later(p.LastSeen, p.DisconnectedAt)))
 	if o.Phase == model.PhaseStarting && o.r.diedBy(o.d, p).Before(o.Since) {
 		// It was already dead at the grant: workers that die together time out one by one, and meanwhile get each
 		// other's work.

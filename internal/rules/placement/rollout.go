@@ -93,7 +93,10 @@ func rolloutBegunBy(d *state.Draft, c state.FleetChange) *state.Rollout {
 // last.
 func otherVersions(d *state.Draft, c state.FleetChange) []string {
 	from := slices.Collect(d.Peers.Versions(c.Group))
-	if len(from) == 1 {
+	// The records of workers that have left are no evidence once a rollout of this version has followed them.
+	newest := d.Rollouts.Newest(c.Group)
+	ranLast := newest != nil && newest.End == state.RolloutComplete && newest.Version == c.After.Version()
+	if len(from) == 1 && !ranLast {
 		if last := lastWorker(d, c); last != nil {
 			from = []string{last.Version()}
 		}
@@ -151,7 +154,6 @@ func startedSince(d *state.Draft, f *state.Fleet) bool {
 	return false
 }
 
-
 func beginRollout(d *state.Draft, r *state.Rollout) {
 	if current := d.Rollouts.Current(r.Group); current != nil {
 		endRollout(d, current, state.RolloutAbandoned)
@@ -167,6 +169,11 @@ func endRollout(d *state.Draft, current *state.Rollout, end state.RolloutEnd) {
 		r.End = state.RolloutFailing
 	}
 	r.EndedAt = d.Now.UTC()
+	if r.End != state.RolloutComplete {
+		for _, gap := range OpenGaps(&d.State, current, d.Now) {
+			addGap(d, &r, gap)
+		}
+	}
 	if r.End == state.RolloutComplete && !r.MovedAt.IsZero() { // the time that the version had to last does not count
 		r.EndedAt = r.MovedAt
 	}
@@ -304,38 +311,4 @@ func IsExcused(s *state.State, x *state.Placement, r *state.Rollout) bool {
 	// Work that was down before the rollout, such as for lack of room, must not keep it from completing.
 	downBefore := r != nil && x.IsUnserved() && x.Streak == 0 && x.DownSince.Before(r.BeganAt)
 	return downBefore || x.Condition() == state.Served || !s.Wanted(x.Group, x.Subscription)
-}
-
-// countMove counts a move in the statistics of the group's rollout.
-func (o *placementUpdate) countMove() {
-	if old := o.d.Rollouts.Current(o.Group); old != nil && o.Token != 0 {
-		r := *old
-		r.Moves++
-		r.MovedAt = o.d.Now.UTC()
-		o.d.PutRollout(&r)
-	}
-}
-
-// countGap adds the downtime before a run's start to the statistics of the group's rollout. They are only shown to
-// people.
-func (o *placementUpdate) countGap() {
-	old := o.d.Rollouts.Current(o.Group)
-	if old == nil || o.ExemptIn(old.ForFailureRules()) {
-		return
-	}
-	r := *old
-	r.MovedAt = o.d.Now.UTC()
-	defer o.d.PutRollout(&r)
-	for run := range o.d.Runs.Newest(o.Group, o.Subscription) {
-		if !run.Worked() {
-			continue
-		}
-		gap := o.d.Now.Sub(run.EndedAt)
-		if !run.LeavesGap() || o.workload.IsRest(gap) {
-			return
-		}
-		o.d.RecordGap(old, state.WorkGap{Subscription: o.Subscription, Length: gap})
-		r.LongestGap = max(r.LongestGap, gap)
-		return
-	}
 }

@@ -31,6 +31,8 @@ func (o *placementUpdate) addDetail(more string) {
 func (o *placementUpdate) recordRun(endedAt time.Time) state.Run {
 	run := o.CurrentRun()
 	run.EndedAt = model.Later(endedAt.UTC(), model.Later(run.GrantedAt, run.ReadyAt))
+	step := o.d.StepOfRun(o.Placement)
+	run.Fruitless = step != nil && step.Succeeded == 0 && step.Failed > 0
 	switch p := o.peer(run.ID); {
 	case p == nil || p.Process() != run.Process:
 	case run.End == model.RunCrashed && p.TimedOut():

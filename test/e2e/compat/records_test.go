@@ -134,6 +134,18 @@ func expectOutages(records map[string]any) {
 			records["secret/outage/"+name] = map[string]any{"event": "subscription.unserved"}
 			delete(fields, "unserved")
 		}
+		if name, is := strings.CutPrefix(key, "secret/stall/"); is && fields["incident"] != nil {
+			group, rest, _ := strings.Cut(name, "/")
+			_, sub, _ := strings.Cut(rest, "/")
+			records["secret/outage/"+group+"/"+sub] = map[string]any{
+				"cause": string(state.Stalled), "incident": fields["incident"], "raised_in": fields["raised_in"],
+			}
+			delete(fields, "incident")
+			delete(fields, "raised_in")
+		}
+		if strings.HasPrefix(key, "secret/outage/") {
+			delete(fields, "counted_ns") // it is added to counted_to
+		}
 		if strings.HasPrefix(key, "secret/crashes/") && fields["alarm_id"] != nil {
 			fields["loop"] = true
 			delete(fields, "alarm_id")

@@ -58,6 +58,7 @@ func TestWhenWorkStopsAPersonFindsOut(t *testing.T) {
 
 func playDay(t *testing.T, seed uint64, census *census) {
 	t.Helper()
+	time.Sleep(2 * time.Hour) // virtual time begins at midnight, and the clock may step back
 	d := newDay(t, seed)
 	d.census = census
 	d.begin()
@@ -77,6 +78,7 @@ func playDay(t *testing.T, seed uint64, census *census) {
 	d.check()
 	d.logging.Unlock()
 	d.playBadResults()
+	d.checkFigures()
 	if t.Failed() || os.Getenv("TEAM_STORY") != "" {
 		t.Logf("%+v\n%s", d.team, d.story())
 	}
@@ -128,6 +130,7 @@ type day struct {
 	repeated []outage
 	job      job
 	results  results
+	figures  figures
 	census   *census
 
 	logging sync.Mutex
@@ -147,7 +150,9 @@ func newDay(t *testing.T, seed uint64) *day {
 	drawNeeds(dice{rand.New(rand.NewPCG(seed, 3))}, &d.team)
 	drawSideJob(dice{rand.New(rand.NewPCG(seed, 5))}, &d.team)
 	drawNeighbours(dice{rand.New(rand.NewPCG(seed, 4))}, &d.team)
-	drawResults(dice{rand.New(rand.NewPCG(seed, 6))}, &d.team)
+	d.results.dice = dice{rand.New(rand.NewPCG(seed, 6))}
+	drawResults(d.results.dice, &d.team)
+	d.figures.unwanted = map[string][]period{}
 	return d
 }
 
@@ -171,6 +176,7 @@ func (d *day) begin() {
 		d.service.start(t.Context(), i)
 	}
 	d.running.Go(func() { d.watchRollouts(t.Context()) })
+	d.running.Go(func() { d.watchFigures(t.Context()) })
 	if d.Period > 0 {
 		d.startCron()
 	} else {
@@ -258,6 +264,8 @@ func (d *day) operate(request func(context.Context, *replica) error) {
 }
 
 func (d *day) play(a action, s surrounding) {
+	cure := d.drawAilment(d.t.Context())
+	a.clean = a.clean && cure == nil
 	d.logf("--- %s, with %s", a.name, s.name)
 	e := episode{period: period{from: time.Now()}, action: a, surrounding: s, versionBefore: d.versionName()}
 	disturbing, endDisturbance := context.WithCancel(d.t.Context())
@@ -300,6 +308,9 @@ func (d *day) play(a action, s surrounding) {
 	if d.Automation.On {
 		d.awaitAutomation(&e)
 	}
+	if cure != nil {
+		cure()
+	}
 	d.repair()
 	if d.Automation.On {
 		d.endScaledDown()
@@ -314,7 +325,11 @@ func (d *day) play(a action, s surrounding) {
 	e.to = time.Now()
 	e.version = d.versionName()
 	d.episodes = append(d.episodes, e)
+	if cure != nil {
+		time.Sleep(d.delayOf(messagesFail))
+	}
 	d.tidyUp()
+	d.endChapter()
 }
 
 // tidyUp lets a person forget the workers that will not return. Every alarm must then end.

@@ -9,6 +9,9 @@
 // verdicts_test.go also reads from the service, to compare
 // the verdicts on rollouts with each other and with what was deployed.
 //
+// figures_check_test.go compares the times of incidents and rollouts, and each group's downtime, with when the work was
+// really not done. That includes work that fails, lags, stands still or is stuck: see results_test.go.
+//
 // Some teams start a replacement for every orphan.detected, with a receiver that fails at times. For them,
 // automation_check_test.go demands that the receiver learns the truth, and that no work runs twice, too early or after
 // its dismissal.

@@ -163,6 +163,15 @@ func (c *census) String() string {
 	for _, x := range excuses() {
 		fmt.Fprintf(&text, "%6d  %s\n", c.needed[x.when], x.when)
 	}
+	excused, unknowns := 0, []string{whileAway, inADrain, frozenOrCutOff, unseenRestart}
+	for _, unknown := range unknowns {
+		excused += c.needed[unknown]
+	}
+	fmt.Fprintf(&text, "%d %s. %.1f%% were off and excused, because coordsvc cannot know:\n",
+		c.needed[figuresChecked], figuresChecked, 100*float64(excused)/float64(max(c.needed[figuresChecked], 1)))
+	for _, unknown := range unknowns {
+		fmt.Fprintf(&text, "%6d  %s\n", c.needed[unknown], unknown)
+	}
 	return text.String()
 }
 

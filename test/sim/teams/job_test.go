@@ -3,6 +3,7 @@ package teams
 import (
 	"context"
 	"fmt"
+	"slices"
 	"sync"
 	"time"
 
@@ -34,6 +35,8 @@ type job struct {
 
 	mu   sync.Mutex
 	fate fate
+	// sideStops has the times from a failure of the side job to its next success.
+	sideStops []period
 
 	// Only the cron goroutine uses the rest, until stop returns. down is the outage that no success has ended yet.
 	succeededAt time.Time
@@ -159,7 +162,25 @@ func (d *day) startOtherRuns(ctx context.Context, hb model.Heartbeat, f fate, le
 	time.Sleep(time.Second)
 }
 
-const sideJobPeriod = 2 * time.Minute
+const sideJob, sideJobPeriod = "backup", 2 * time.Minute
+
+func (j *job) noteSideRun(f fate) {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	last := len(j.sideStops) - 1
+	switch isDown := last >= 0 && j.sideStops[last].to.Equal(never); {
+	case !isDown && !f.isGood():
+		j.sideStops = append(j.sideStops, period{time.Now(), never})
+	case isDown && f.isGood():
+		j.sideStops[last].to = time.Now()
+	}
+}
+
+func (j *job) stopsOfSideJob() []period {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	return slices.Clone(j.sideStops)
+}
 
 // runSideJob reports a short run in each period. It fails while a bad version is deployed, and must not hide that.
 func (d *day) runSideJob(ctx context.Context) {
@@ -168,8 +189,9 @@ func (d *day) runSideJob(ctx context.Context) {
 		if d.job.currentFate() == fails {
 			f = fails
 		}
+		d.job.noteSideRun(f)
 		d.reportRun(ctx, &model.Heartbeat{
-			InstanceID: "cron", Incarnation: fmt.Sprint("run-", n), Subscriptions: []string{"backup"},
+			InstanceID: "cron", Incarnation: fmt.Sprint("run-", n), Subscriptions: []string{sideJob},
 			NextRunWithin: 24 * time.Hour,
 		}, f)
 		elector.Sleep(ctx, sideJobPeriod)

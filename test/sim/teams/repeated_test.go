@@ -123,12 +123,16 @@ func (w *worker) dropFor(rest time.Duration) {
 		defer w.mu.Unlock()
 		w.standsBy = drops
 	}
+	defer w.results.begin(hasDropped, w.is)()
 	set(true)
 	time.Sleep(rest)
 	set(false)
 }
 
+func (w *worker) is(other *worker) bool { return w == other }
+
 func (w *worker) freezeFor(length time.Duration) {
+	time.AfterFunc(length, w.results.begin(isFrozen, w.is))
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.frozenUntil = time.Now().Add(length)

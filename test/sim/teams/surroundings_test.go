@@ -23,7 +23,7 @@ type surrounding struct {
 	play  func(*day, context.Context, dice)
 }
 
-const fullDisk, fullMemory = "a full disk", "a lack of memory"
+const fullDisk, fullMemory, failingChat = "a full disk", "a lack of memory", "a failing chat"
 
 func surroundings() []surrounding {
 	calm := surrounding{name: "calm", routine: true, well: true, play: func(*day, context.Context, dice) {}}
@@ -41,7 +41,7 @@ func surroundings() []surrounding {
 		{name: fullDisk, lasts: true, play: (*day).fillDisk},
 		{name: "a step of the clock", routine: true, well: true, play: (*day).stepClock},
 		{name: fullMemory, lasts: true, play: (*day).fillMemory},
-		{name: "a failing chat", lasts: true, play: (*day).breakChat},
+		{name: failingChat, lasts: true, play: (*day).breakChat},
 		{name: cutOfThePath, play: (*day).cutPath},
 		{name: cutOfThePath, play: (*day).cutPath},
 	}

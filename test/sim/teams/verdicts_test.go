@@ -33,6 +33,7 @@ func (d *day) watchRollouts(ctx context.Context) {
 		if len(records) == 0 {
 			continue
 		}
+		d.noteRollouts(records)
 		d.compareSurfaces(leader.Reader(), &records[0])
 		d.logging.Lock()
 		if n := len(d.glances); n == 0 || d.glances[n-1].Outlook != records[0].Outlook {
@@ -55,6 +56,9 @@ func (d *day) compareSurfaces(reader *query.Reader, record *query.RolloutRecord)
 	}
 	if waited.Judgement != record.Judgement {
 		disagrees("the wait", waited.String())
+	}
+	if waited.LongestGap != record.LongestGap {
+		disagrees("the wait's longest gap", waited.LongestGap.String())
 	}
 	if shown := board.Current(); shown != nil && shown.Judgement != record.Judgement {
 		disagrees("the page", shown.String())
