@@ -215,7 +215,6 @@ func TestCompatRollbackInAnIncident(t *testing.T) {
 		repeatUntilAlarm(s, "results", "subscription.stalled", func() { result(s, "frozen", lagOf("frozen", 7, 9)) })
 		assert.Equal(t, []string{"subscription.orphaned"}, openAlarms(s, "reopened"))
 		assert.Equal(t, "failing", newestRollout(s, "reopened")["verdict"])
-		t.Log(s.prints("incidents"), s.events("subscription.stalled"))
 	}
 	repeatUntil := func() bool {
 		result(s, "frozen", lagOf("frozen", 8, 0))
