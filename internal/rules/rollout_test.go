@@ -11,6 +11,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/rules/peers"
+	"github.com/coordsvc/coordsvc/internal/rules/placement"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -152,6 +153,24 @@ func TestRolloutBegunBy_IgnoresTheWorkersThatACompleteOneHasReplaced(t *testing.
 	require.NoError(t, c.entry(func(d *state.Draft) error { peers.Remove(d, c.peer("new").Name(), "removed"); return nil }))
 	c.joinAs("v2", "later", "s")
 	assert.Equal(t, []string{"[v1] to v2: complete"}, c.rollouts())
+}
+
+func TestOpenGaps_EndWhenARetryBegins(t *testing.T) {
+	t.Parallel()
+	c := alone(t, "v1")
+	c.joinAs("v2", "new", "s")
+	c.finish("a")
+	for range 3 {
+		c.settle()
+		c.wait(14 * time.Second)
+		c.fail("new", "s")
+		c.obey("new")
+		c.wait(max(c.record("s").NotBefore.Sub(c.now), 0))
+	}
+	c.settle()
+	before := placement.OpenGaps(&c.draft.State, c.rollout(), c.now)
+	require.NotEmpty(t, before)
+	assert.Equal(t, before, placement.OpenGaps(&c.draft.State, c.rollout(), c.now.Add(9*time.Second)))
 }
 
 func TestLoad_LeavesTheCurrentRolloutAlone(t *testing.T) {

@@ -39,7 +39,7 @@ func durationText(d time.Duration) string {
 	case d < time.Minute:
 		return strconv.Itoa(int(math.Round(d.Seconds()))) + " s"
 	case d < time.Hour:
-		return twoUnits(d, time.Minute, "min", time.Second, "s")
+		return twoUnits(d.Round(time.Second), time.Minute, "min", time.Second, "s")
 	}
 	return twoUnits(d, time.Hour, "h", time.Minute, "min")
 }

@@ -44,8 +44,12 @@ func addGap(d *state.Draft, r *state.Rollout, gap state.WorkGap) {
 // that are down.
 func OpenGaps(s *state.State, r *state.Rollout, now time.Time) (gaps []state.WorkGap) {
 	for _, x := range s.Placements.Select(r.Group, state.Missing, state.Unserved).From("") {
+		until := now
+		if x.ServingOn() != "" && !x.Run.ReadyAt.IsZero() { // a retry is on trial, and may well be working
+			until = x.Run.ReadyAt
+		}
 		if !IsExcused(s, x, r) {
-			gaps, _ = state.WithGap(gaps, gapOf(s, r, x, now))
+			gaps, _ = state.WithGap(gaps, gapOf(s, r, x, until))
 		}
 	}
 	return gaps
@@ -67,7 +71,7 @@ func gapOf(s *state.State, r *state.Rollout, x *state.Placement, now time.Time) 
 			continue
 		}
 		if run.LeavesGap() && !s.Workloads.Of(x.Group).IsRest(now.Sub(run.EndedAt)) {
-			gap.Length = now.Sub(model.Later(run.EndedAt, notBefore))
+			gap.Length = max(now.Sub(model.Later(run.EndedAt, notBefore)), 0)
 		}
 		break
 	}

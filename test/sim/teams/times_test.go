@@ -115,6 +115,22 @@ func (x *script) replace(n int, id, version string) {
 	x.run(id, version, ownWork(n)...)
 }
 
+func TestRollouts_ACrashIsNotTheBeginningOfTheNextDeploy(t *testing.T) {
+	t.Parallel()
+	playScript(t, func(x *script) {
+		x.runAll(1, ownWork)
+		x.kill(0, "w0")
+		x.shutDown(&model.Shutdown{InstanceID: "w0", Intent: model.IntentHealthFailure})
+		time.Sleep(40 * time.Second)
+		deployedAt := time.Now()
+		x.run("w0", "v2", ownWork(0)...)
+		time.Sleep(time.Minute)
+		all, err := x.reader().Rollouts(group)
+		require.NoError(t, err)
+		assert.WithinDuration(t, deployedAt, all[0].Start(), time.Second)
+	})
+}
+
 func TestJudgeRollout_WaitsForAStuckWorker(t *testing.T) {
 	t.Parallel()
 	playScript(t, func(x *script) {
