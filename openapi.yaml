@@ -6306,7 +6306,7 @@ components:
           nullable: true
           additionalProperties: true
           x-go-type: json.RawMessage
-          description: Any other data, at most 16 KiB. The service stores and shows it, but masks the passwords and tokens in its strings.
+          description: Any other data, at most 16 KiB. The service stores and shows it, but masks the passwords and tokens in its strings, and the response warns of each value that it has changed. The token of a page, a fencing token and the key of a partition stay as they are.
         group:
           type: string
           nullable: true
@@ -6382,7 +6382,7 @@ components:
           description: True if the service has no heartbeat from this worker. Its `group` or `instance_id` may be wrong.
         warnings:
           type: array
-          description: A warning for each ignored key that looks mistyped, and if the worker runs in another group. Absent if there is none.
+          description: A warning for each ignored key that looks mistyped, for each value of `metadata` that was masked, and if the worker runs in another group. Absent if there is none.
           items: {type: string}
     NodeTermination:
       type: object

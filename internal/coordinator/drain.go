@@ -21,7 +21,7 @@ type ShutdownReply struct {
 	TimeRemaining time.Duration
 	// NeverSeen is true if the service has no heartbeat from the peer.
 	NeverSeen bool
-	// Warnings point out mistyped keys in the notification, and a group that looks wrong.
+	// Warnings point out mistyped keys in the notification, a group that looks wrong, and masked metadata.
 	Warnings []string
 }
 
@@ -80,7 +80,7 @@ func (c *Coordinator) storeShutdown(ctx context.Context, n *model.Shutdown) (rep
 	}
 	// A later heartbeat must not be merged into an earlier one, and so overtake the notification.
 	c.reports.stopMerging(repeatKey{n.Group, n.InstanceID, n.Incarnation})
-	metadata := model.MaskSecretsInJSON(n.Metadata)
+	metadata, masked := model.MaskSecretsInJSON(n.Metadata)
 	done, err := commitDetached(ctx, c, n.Group, func(d *state.Draft) (result, error) {
 		notice := *n
 		notice.Metadata = metadata
@@ -110,6 +110,10 @@ func (c *Coordinator) storeShutdown(ctx context.Context, n *model.Shutdown) (rep
 	reply.Warnings = n.Typos
 	if reply.NeverSeen {
 		reply.Warnings = slices.Concat(n.Typos, c.warnOfWrongGroup(n))
+	}
+	for _, pointer := range masked {
+		reply.Warnings = append(slices.Clip(reply.Warnings),
+			"/metadata"+pointer+" seems to have a secret, so it was masked. Webhooks and viewers get asterisks instead.")
 	}
 	if p != nil && p.Drain != nil {
 		reply.Notification = *query.DescribeShutdown(p)

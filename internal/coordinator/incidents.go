@@ -28,7 +28,7 @@ func (c *Coordinator) Acknowledge(ctx context.Context, id, note string) (query.I
 		by = caller.By
 	}
 	return commit(ctx, c, known.Group, func(d *state.Draft) (query.Incident, error) {
-		r, err := incidents.Acknowledge(d, id, by, note)
+		r, err := incidents.Acknowledge(d, id, by, model.MaskSecrets(note))
 		if err != nil {
 			return query.Incident{}, err
 		}

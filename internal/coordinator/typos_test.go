@@ -48,3 +48,16 @@ func TestNoteTypos_LogsOnceAndShowsUntilTheWorkerIsMended(t *testing.T) {
 		assert.Empty(t, beatForAMinute("subscriptions"))
 	})
 }
+
+func TestHandleShutdown_WarnsOfEachMaskedValue(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		reply, err := inMemory(t, Options{}).HandleShutdown(t.Context(), model.Shutdown{
+			InstanceID: "w", Intent: model.IntentGraceful,
+			Metadata: []byte(`{"db": {"password": "a"}, "page_token": "b", "urls": ["c", "https://d?e=f"]}`),
+		})
+		require.NoError(t, err)
+		require.Len(t, reply.Warnings, 2)
+		assert.Regexp(t, "^/metadata/db/password .* was masked", reply.Warnings[0])
+		assert.Regexp(t, "^/metadata/urls/1 .* was masked", reply.Warnings[1])
+	})
+}

@@ -32,6 +32,8 @@ var (
 	isHarmless = regexp.MustCompile(`^(?i:token)\W+\d*\W*$|^PWD=/`)
 
 	endsInSecretName = regexp.MustCompile(`(?:` + secretName + `|(?i:authorization|cookie|^pass))$`)
+	// endsInPosition matches the names of values that a receiver needs in order to resume the work.
+	endsInPosition = regexp.MustCompile(`(?i)(?:(?:page|continuation|fencing)[_-]?token|partition[_-]?key)$`)
 )
 
 //nolint:gochecknoglobals // constant
@@ -131,7 +133,7 @@ func (h *Heartbeat) MaskSecrets() {
 }
 
 func maskValueOf(name, value string) string {
-	if endsInSecretName.MatchString(name) {
+	if endsInSecretName.MatchString(name) && !endsInPosition.MatchString(name) {
 		return asterisks(value)
 	}
 	return MaskSecrets(value)

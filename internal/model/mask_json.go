@@ -6,9 +6,9 @@ import (
 	"strings"
 )
 
-// MaskSecretsInJSON masks the string values of valid JSON, and keeps everything else as it is written.
-func MaskSecretsInJSON(text []byte) []byte {
-	var masked []byte
+// MaskSecretsInJSON masks the string values of valid JSON, and keeps everything else as it is written. changed
+// has a JSON pointer to each value that it has masked.
+func MaskSecretsInJSON(text []byte) (masked []byte, changed []string) {
 	var names valueNames
 	done := 0
 	decoder := jsontext.NewDecoder(bytes.NewReader(text),
@@ -30,13 +30,13 @@ func MaskSecretsInJSON(text []byte) []byte {
 		if safe := maskValueOf(names.next(value), value); safe != value {
 			end := int(decoder.InputOffset())
 			masked, _ = jsontext.AppendQuote(append(masked, text[done:end-len(raw)]...), safe)
-			done = end
+			done, changed = end, append(changed, string(decoder.StackPointer()))
 		}
 	}
 	if done == 0 {
-		return text
+		return text, nil
 	}
-	return append(masked, text[done:]...)
+	return append(masked, text[done:]...), changed
 }
 
 // valueNames finds the name that a string goes by.

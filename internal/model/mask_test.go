@@ -64,19 +64,24 @@ func TestMaskSecretsInJSON_ChangesOnlyTheSecrets(t *testing.T) {
 	t.Parallel()
 	for _, text := range []string{
 		`{"id" : 12345678901234567890, "a=b:c": [{"db_password": "s3cret"}], "name": "\u00e9", "dsn": "x://s3cret@h"}`,
+		`{"next_page_token": "Cg4", "fencingToken": "17", "PARTITION_KEY": "eu", "refresh_token": "s3cret"}`,
 		`{"headers": {"Authorization": "s3cret", "X-Api-Key": ["s3cret"], "Accept": "text"}}`,
 		`{"argv": ["x", "--password", "s3cret", "--host", "db"], "env": [{"name": "DB_PASSWORD", "value": "s3cret"}]}`,
 	} {
-		assert.Equal(t, strings.ReplaceAll(text, "s3cret", "***"), string(MaskSecretsInJSON([]byte(text))))
+		masked, changed := MaskSecretsInJSON([]byte(text))
+		assert.Equal(t, strings.ReplaceAll(text, "s3cret", "***"), string(masked))
+		assert.Len(t, changed, strings.Count(text, "s3cret"))
 	}
-	assert.Nil(t, MaskSecretsInJSON(nil))
+	masked, _ := MaskSecretsInJSON(nil)
+	assert.Nil(t, masked)
 }
 
 func FuzzMaskSecretsInJSON(f *testing.F) {
 	f.Add(`{"token": "a", "b": ["password=c", 1]}`)
 	f.Fuzz(func(t *testing.T, text string) {
 		if json.Valid([]byte(text)) {
-			assert.True(t, json.Valid(MaskSecretsInJSON([]byte(text))))
+			masked, _ := MaskSecretsInJSON([]byte(text))
+			assert.True(t, json.Valid(masked))
 		}
 	})
 }

@@ -2960,7 +2960,7 @@ type ShutdownReply struct {
 	// TimeRemainingSeconds Until the deadline, in the service's clock; null when there is no drain.
 	TimeRemainingSeconds *float64 `json:"time_remaining_seconds"`
 
-	// Warnings A warning for each ignored key that looks mistyped, and if the worker runs in another group. Absent if there is none.
+	// Warnings A warning for each ignored key that looks mistyped, for each value of `metadata` that was masked, and if the worker runs in another group. Absent if there is none.
 	Warnings *[]string `json:"warnings,omitempty"`
 }
 
@@ -3004,7 +3004,7 @@ type ShutdownRequest struct {
 	// Intent The reason for a shutdown, from least to most urgent.
 	Intent Intent `json:"intent"`
 
-	// Metadata Any other data, at most 16 KiB. The service stores and shows it, but masks the passwords and tokens in its strings.
+	// Metadata Any other data, at most 16 KiB. The service stores and shows it, but masks the passwords and tokens in its strings, and the response warns of each value that it has changed. The token of a page, a fencing token and the key of a partition stay as they are.
 	Metadata *json.RawMessage `json:"metadata,omitempty"`
 
 	// NextRunWithinSeconds Send it in the last notification of a job's run. The subscriptions are then idle instead of orphaned, until

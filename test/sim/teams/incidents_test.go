@@ -240,14 +240,14 @@ func TestAcknowledge_TellsEveryoneStopsRemindersAndHidesNoNewIncident(t *testing
 		require.Contains(t, x.lastMessage().Text, "Reminder")
 		id := x.incidents()[0].ID
 		acknowledge := func(ctx context.Context, r *replica) error {
-			_, err := r.Acknowledge(ctx, id, "restarting the node")
+			_, err := r.Acknowledge(ctx, id, "restarting with PGPASSWORD=s3cret")
 			return err
 		}
 		x.do(acknowledge)
 		time.Sleep(2 * time.Second)
 		told := len(x.receivers.all())
 		assert.Equal(t, 5, told, "two alarms, one reminder and two acknowledgements")
-		assert.Regexp(t, "^Someone is on the incident in .*: restarting the node\n", x.lastMessage().Text)
+		assert.Regexp(t, `^Someone is on the incident in .*: restarting with PGPASSWORD=\*+\n`, x.lastMessage().Text)
 		assert.True(t, x.receivers.pager.pages()[0].isAcknowledged)
 
 		x.do(acknowledge)

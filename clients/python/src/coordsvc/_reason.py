@@ -1,5 +1,7 @@
 """What the service is told about a handler's exception."""
 
+import os
+import subprocess
 import sysconfig
 import traceback
 from pathlib import Path
@@ -11,12 +13,25 @@ MAX_NOTE = 90
 def reason_of(error: BaseException) -> str:
     """Returns the type, the message, the place and the last note. The message is shortened first."""
     end = _place(error)
-    described = traceback.TracebackException.from_exception(error, limit=0)
+    described = traceback.TracebackException.from_exception(_without_arguments(error), limit=0)
     if notes := getattr(error, "__notes__", None):
         end += " " + _cut(str(notes[-1]), MAX_NOTE)
     described.__notes__ = None
     text = "".join(described.format_exception_only()).strip()
     return _cut(text, MAX_REASON - len(end.encode())) + end
+
+
+def _without_arguments(error: BaseException) -> BaseException:
+    """A command's arguments may have a password in a form that the service cannot recognise."""
+    if not isinstance(error, subprocess.CalledProcessError | subprocess.TimeoutExpired):
+        return error
+    command = error.cmd[0] if isinstance(error.cmd, list | tuple) and error.cmd else error.cmd
+    words = (os.fsdecode(command) if isinstance(command, bytes) else str(command)).split()
+    # A shell's line may begin with variables, whose quoted values can have spaces.
+    program = words[0] if words and "=" not in words[0] else "sh"
+    if isinstance(error, subprocess.TimeoutExpired):
+        return subprocess.TimeoutExpired(program, error.timeout)
+    return subprocess.CalledProcessError(error.returncode, program)
 
 
 def _place(error: BaseException) -> str:
