@@ -3,11 +3,13 @@ package cli
 import (
 	"os"
 	"os/signal"
+	"slices"
 	"strconv"
 	"strings"
 	"syscall"
 
 	"golang.org/x/sys/unix"
+	"golang.org/x/term"
 )
 
 // parseSignal parses a signal's number or name, in any case and with or without SIG. It returns 0 for none.
@@ -29,15 +31,32 @@ func parseSignal(flag, typed string) (syscall.Signal, error) {
 	return s, nil
 }
 
+// lastSignal is Linux's highest number. Other systems ignore those that they lack.
+const lastSignal = 64
+
+func isForwarded(s syscall.Signal) bool {
+	switch {
+	case signal.Ignored(s): // under nohup, the program must ignore SIGHUP too
+		return false
+	case s == syscall.SIGCHLD, s == syscall.SIGPIPE, s == syscall.SIGURG, s == syscall.SIGXFSZ: // the agent causes these
+		return false
+	case isForJobControl(s): // Sidekiq and gunicorn have uses for these, but Ctrl-Z must still suspend the agent
+		return !slices.ContainsFunc([]int{syscall.Stdin, syscall.Stdout, syscall.Stderr}, term.IsTerminal)
+	}
+	return true
+}
+
+func isForJobControl(s syscall.Signal) bool {
+	return s == syscall.SIGTSTP || s == syscall.SIGTTIN || s == syscall.SIGTTOU
+}
+
 // catchSignals delivers the signals that the agent forwards. The program's stop signal arrives as SIGTERM, because an
 // image's STOPSIGNAL goes to the agent.
 func catchSignals(stopSignal syscall.Signal) (_ <-chan os.Signal, stop func()) {
 	caught, signals := make(chan os.Signal, 64), make(chan os.Signal, 64)
-	signal.Notify(caught, syscall.SIGTERM, syscall.SIGINT, syscall.SIGQUIT, syscall.SIGUSR1, syscall.SIGUSR2,
-		syscall.SIGALRM, syscall.SIGCONT, syscall.SIGWINCH)
-	for _, s := range []syscall.Signal{syscall.SIGHUP, stopSignal} {
-		// Under nohup, the program must ignore SIGHUP too. The agent's own work causes SIGCHLD, SIGPIPE and SIGURG.
-		if s != 0 && !signal.Ignored(s) && s != syscall.SIGCHLD && s != syscall.SIGPIPE && s != syscall.SIGURG {
+	signal.Notify(caught, syscall.SIGTERM, syscall.SIGINT)
+	for s := syscall.Signal(1); s <= lastSignal; s++ {
+		if isForwarded(s) || s == stopSignal && isForJobControl(s) {
 			signal.Notify(caught, s)
 		}
 	}

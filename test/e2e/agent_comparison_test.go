@@ -17,6 +17,7 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+	"golang.org/x/sys/unix"
 
 	"github.com/coordsvc/coordsvc/test/program"
 )
@@ -193,6 +194,20 @@ func TestAWatchedProgramGetsDoneWhatItDoesAlone(t *testing.T) {
 			files:   map[string]string{"step": finishesItsStep.files["step"]},
 			command: []string{"sh", "-c", "trap 'echo reloaded' HUP; ./step"}, play: signalDuringWork(syscall.SIGHUP),
 			want: outcome{[]string{"begun", "finished", "reloaded"}, 0},
+		},
+		// Sidekiq stops fetching jobs on TSTP. gunicorn adds a worker on TTIN, and removes one on TTOU.
+		"the signals of Sidekiq and gunicorn": {
+			command: []string{"bash", "-c", `for s in TSTP TTIN TTOU ABRT; do trap "echo $s" $s; done; echo begun; ` +
+				untilFinish},
+			play: func(r *trial) {
+				r.await("begun")
+				for _, s := range []syscall.Signal{syscall.SIGTSTP, syscall.SIGTTIN, syscall.SIGTTOU, syscall.SIGABRT} {
+					r.signal(s)
+					r.await(strings.TrimPrefix(unix.SignalName(s), "SIG"))
+				}
+				r.touch("finish")
+			},
+			want: outcome{[]string{"begun", "TSTP", "TTIN", "TTOU", "ABRT"}, 0},
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
