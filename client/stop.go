@@ -23,8 +23,8 @@ const StopLost = "lost"
 
 const (
 	stopDrained = "drained"
-	// stopLimit is how long a leaving worker lets its handlers run, unless its drain is long. It leaves time for the
-	// final messages before Docker sends SIGKILL after 10 s.
+	// stopLimit is how long a leaving worker lets its handlers run, unless its drain is long or its grace longer. It
+	// leaves time for the final messages before Docker sends SIGKILL after 10 s.
 	stopLimit = 7 * time.Second
 	// afterLastStep is the part of a long drain that is reserved for the final messages.
 	afterLastStep = 5 * time.Second
@@ -125,7 +125,7 @@ func (w *Worker) deadlineOf(r *runningHandler, order rest.Stop) (deadline time.T
 		return deadline, setting
 	}
 	within, limit := d.Within, "the drain timeout of "
-	if within > stopLimit && !w.hasLongDrain() {
+	if within > stopLimit && !w.hasLongDrain() && w.opts.Grace <= stopLimit {
 		within, limit = stopLimit, "the stop limit of "
 	}
 	if end := w.state.leftAt.Add(within); end.Before(deadline) {

@@ -182,6 +182,8 @@ func TestScenarioALongStepEndsInPeaceOrItsRunSaysWhatHasCutIt(t *testing.T) {
 		"a long drain":        {deploy, 2 * time.Minute, 0, ""},
 		"too short a drain":   {deploy, time.Minute, 0, "the drain timeout of 1m0s"},
 		"the default drain":   {deploy, 0, 0, "the stop limit of 7s"},
+		"a longer grace":      {deploy, 0, 20 * time.Second, "its grace of 20s"},
+		"a grace too long":    {deploy, 0, time.Minute, "the drain timeout of 30s"},
 		"the last worker":     {stop, 2 * time.Minute, 0, ""},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -258,7 +258,7 @@ export class Placed extends Member {
       this.#endOfGrace(share, order, now),
       { at: since + this.drain, setting: `the drain of ${this.drain} s` },
     ];
-    if (!this.#hasLongDrain()) {
+    if (!this.#hasLongDrain() && (this.options.grace ?? 0) <= STOP_LIMIT) {
       ends.push({ at: since + STOP_LIMIT, setting: `the stop limit of ${STOP_LIMIT} s` });
     }
     return ends.reduce((first, other) => (other.at < first.at ? other : first));

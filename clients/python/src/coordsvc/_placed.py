@@ -306,7 +306,7 @@ class Placed(Member):
         ends = [self._end_of_grace(share, order, now)]
         if self.leaving_since is not None:
             ends.append((self.leaving_since + self.drain_seconds, f"the drain of {self.drain_seconds:g} s"))
-            if not self._has_long_drain():
+            if not self._has_long_drain() and (self._settings.grace or 0) <= STOP_LIMIT:
                 ends.append((self.leaving_since + STOP_LIMIT, f"the stop limit of {STOP_LIMIT:g} s"))
         return min(ends)
 

@@ -18,7 +18,7 @@ record Graces(double grace, Departure departure, Outbox outbox) {
         grace >= 0 || share.steps == null
             ? Deadline.after(now, Math.max(grace, 0), "its grace of")
             : ofStep(order, now);
-    if (!hasLongDrain()) {
+    if (!hasLongDrain() && grace <= STOP_LIMIT) {
       end = end.orEarlier(Deadline.after(departure.since(), STOP_LIMIT, "the stop limit of"));
     }
     return end.orEarlier(drainFrom(departure.since()));
