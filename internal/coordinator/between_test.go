@@ -143,6 +143,7 @@ func TestCloseAfterReply_ShowsACrashBetweenHeldHeartbeats(t *testing.T) {
 			t.Parallel()
 			synctest.Test(t, func(t *testing.T) {
 				service := inMemory(t, Options{})
+				holders(t, service, 1) // it shows that the proxy works
 				c.steps(t, service)
 				a := &holder{c: service, id: "a"}
 				time.Sleep(c.staleAfter - 10*time.Millisecond)
