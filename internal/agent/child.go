@@ -41,7 +41,7 @@ func (e exitStatus) String() string {
 // asFailure returns the error for a program that exited when it was expected to keep running.
 func (e exitStatus) asFailure() error {
 	if e.stderrTail != "" {
-		return fmt.Errorf("%s (%s)", e.stderrTail, e)
+		return fmt.Errorf("%s (%s)", model.JoinLines(e.stderrTail), e)
 	}
 	return failedError{e}
 }

@@ -63,7 +63,7 @@ type Options struct {
 	// Prepare starts each program of Each before it has a token, which it gets from the endpoint. It implies
 	// Worker.Staged.
 	Prepare bool
-	// ReportStderr adds the last lines of standard error to each failure of a program of Each, or of a job.
+	// ReportStderr adds the last lines of standard error to each failure of a program.
 	ReportStderr bool
 	// ProbeListen is the address of the readiness probe, or "" for none.
 	ProbeListen string
@@ -105,8 +105,6 @@ func (o *Options) validateManaged() error {
 		return errors.New("--once and --recycle are both set; give one of them")
 	case o.Worker.Capacity != 0 && len(o.Each) == 0:
 		return errors.New("--capacity needs --each")
-	case o.ReportStderr && len(o.Each) == 0 && !o.isJob():
-		return errors.New("--report-stderr needs --each or --next-run-within")
 	case (o.Worker.Staged || o.ReadyAfter != 0 || o.Prepare) && len(o.Each) == 0:
 		return errors.New("--staged, --prepare and --ready-after need --each")
 	case o.Prepare && (o.ReadyAfter != 0 || o.Endpoint == ""):

@@ -7,6 +7,7 @@ import (
 	"unicode"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/model/spelling"
 )
 
 // These limit the lines of standard error that are reported with a failure, to what the service stores.
@@ -14,7 +15,7 @@ const maxStderrLines, maxStderrBytes = 3, 150
 
 var colours = regexp.MustCompile(`\x1b\[[0-9;]*[a-zA-Z]`)
 
-// lastLines joins the last lines of standard error. It skips indented ones, which are usually the frames of a stack
+// lastLines returns the last lines of standard error. It skips indented ones, which are usually the frames of a stack
 // trace.
 func lastLines(stderr string) string {
 	lines := strings.FieldsFunc(colours.ReplaceAllString(stderr, ""), func(r rune) bool {
@@ -28,14 +29,14 @@ func lastLines(stderr string) string {
 	for _, line := range slices.Backward(lines) {
 		line = strings.Join(strings.FieldsFunc(line, isBlank), " ")
 		if len(words) == maxStderrLines ||
-			len(words) > 0 && len(line+model.LineSeparator+strings.Join(words, model.LineSeparator)) > maxStderrBytes {
+			len(words) > 0 && len(model.JoinLines(line+"\n"+strings.Join(words, "\n"))) > maxStderrBytes {
 			break
 		}
 		if line != "" {
-			words = slices.Insert(words, 0, strings.ToValidUTF8(line[:min(len(line), maxStderrBytes)], ""))
+			words = slices.Insert(words, 0, spelling.CutEnd(line, maxStderrBytes))
 		}
 	}
-	return strings.Join(words, model.LineSeparator)
+	return strings.Join(words, "\n")
 }
 
 func isBlank(r rune) bool { return r == ' ' || !unicode.IsGraphic(r) }

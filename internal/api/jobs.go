@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/api/apigen"
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/model/wire"
 	"github.com/coordsvc/coordsvc/internal/query"
 )
@@ -32,7 +33,7 @@ func jobRunBody(run query.JobRun) apigen.JobRun {
 	return apigen.JobRun{
 		InstanceID: run.ID, Version: orNull(run.Version), Result: string(run.Result),
 		BeganAt: responseTime(run.BeganAt), DurationSeconds: run.Duration().Seconds(), ExitCode: run.ExitCode,
-		Stderr: orNull(run.Stderr),
+		Stderr: orNull(model.JoinLines(run.Stderr)),
 	}
 }
 

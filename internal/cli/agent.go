@@ -91,7 +91,7 @@ handed its work back, and with 4 if it cannot reach coordsvc for the workload's 
 		"with --each, count a program as starting until it posts to /ready or /progress")
 	parse.DurationVar(flags, &o.ReadyAfter, "ready-after", 0, "with --each or --all, treat a program as ready after this time")
 	flags.BoolVar(&o.ReportStderr, "report-stderr", false,
-		"with --each or for a job, report the last lines of standard error with a failure; every viewer can read them")
+		"report the last lines of standard error with a failure; every viewer can read them")
 	flags.StringVar(&o.ProbeListen, "probe-listen", "",
 		"serve a readiness probe at /readyz on this address, such as :8081")
 	flags.StringVar(&o.Elect, "elect", "", "run the program only while this agent leads the election of that name")

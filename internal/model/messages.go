@@ -238,6 +238,3 @@ const (
 	// OutcomeMerged means that the notification was merged into a drain that is under way.
 	OutcomeMerged Outcome = "merged"
 )
-
-// LineSeparator joins the lines of standard error that an agent reports.
-const LineSeparator = " | "

@@ -2,6 +2,8 @@ package model
 
 import (
 	"strings"
+
+	"github.com/coordsvc/coordsvc/internal/model/spelling"
 )
 
 // RunEnd says how a run ended. A run is one grant of a subscription: one worker, and one fencing token.
@@ -35,7 +37,21 @@ func (e RunEnd) Bad() bool { return e == RunFailed || e == RunCrashed }
 // TruncateDetail shortens a worker's error text to the length that is stored with a run or a step.
 func TruncateDetail(detail string) string {
 	const maxBytes = 200
-	return strings.ToValidUTF8(detail[:min(len(detail), maxBytes)], "")
+	return spelling.CutEnd(detail, maxBytes)
+}
+
+// JoinLines puts the lines of standard error that a worker has reported into one.
+func JoinLines(stderr string) string {
+	return strings.ReplaceAll(strings.TrimSpace(stderr), "\n", " | ")
+}
+
+// DescribeLastLine returns a remark with the last of those lines, or "" if there is none.
+func DescribeLastLine(stderr string) string {
+	stderr = strings.TrimSpace(stderr)
+	if stderr == "" {
+		return ""
+	}
+	return " (last line: " + TruncateDetail(stderr[strings.LastIndexByte(stderr, '\n')+1:]) + ")"
 }
 
 // Process identifies one process of a worker. After a restart under the same id, the worker is a different owner.

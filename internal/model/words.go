@@ -23,6 +23,9 @@ const (
 	Stale Ending = "stale"
 )
 
+// UnfinishedDrain describes a run whose worker was last heard at work in its drain, and never reported its end.
+const UnfinishedDrain = "its drain did not finish; check the supervisor's deadline"
+
 // VanishedInDrain describes a worker whose heartbeats have stopped during its drain.
 const VanishedInDrain = "vanished before its drain had finished; check the supervisor's deadline"
 

@@ -1,12 +1,15 @@
 package rules
 
 import (
+	"fmt"
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/internal/model"
+	"github.com/coordsvc/coordsvc/internal/rules/health"
 	"github.com/coordsvc/coordsvc/internal/rules/peers"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
@@ -57,6 +60,60 @@ func TestExpirePeer_EndsALongDrainOnlyAfterPending(t *testing.T) {
 		}, []string{"6m25s stuck [s]"}, "a is still stopping"},
 		"without it": {dies(false), nil, "^changing"},
 	})
+}
+
+func TestEndRuns_SaysIfADrainDidNotFinish(t *testing.T) {
+	t.Parallel()
+	restarts := func(l *timeline) {
+		l.vanishes("a")
+		l.passes(5 * time.Second)
+		l.starts("a", func(hb *model.Heartbeat) { hb.Incarnation = "next" }, "s")
+	}
+	for name, c := range map[string]struct {
+		then func(*timeline)
+		want string
+	}{
+		"it is killed":                  {func(l *timeline) { l.vanishes("a"); l.passes(time.Hour) }, model.UnfinishedDrain},
+		"its successor has the same id": {restarts, model.UnfinishedDrain},
+		"it reports its end":            {func(l *timeline) { l.exits("a", model.IntentGraceful) }, ""},
+		"it was last heard without work": {func(l *timeline) {
+			l.starts("a", func(hb *model.Heartbeat) { hb.HasInFlight = true })
+			restarts(l)
+		}, ""},
+	} {
+		for _, sendsPending := range []bool{false, true} {
+			l := newTimeline(t)
+			l.stopsPatiently(sendsPending)
+			c.then(l)
+			var details []string
+			for _, set := range l.draft.WatchedRuns.Newest(model.DefaultGroup) {
+				details = append(details, set.Run(0).Detail)
+			}
+			assert.Equal(t, []string{c.want}, details, "%s, with pending: %t", name, sendsPending)
+		}
+	}
+}
+
+func TestDescribeOutages_NamesTheExitCodeAndNotTheNetwork(t *testing.T) {
+	t.Parallel()
+	for name, lives := range map[string]time.Duration{"a crash loop": 5 * time.Second, "repeated stops": 2 * time.Minute} {
+		l := newTimeline(t)
+		for i := range 4 {
+			l.starts("a", func(hb *model.Heartbeat) { hb.Incarnation = fmt.Sprint(i) }, "s")
+			l.passes(lives)
+			l.vanishes("a")
+			l.announce(&model.Shutdown{
+				Group: model.DefaultGroup, InstanceID: "a", Incarnation: fmt.Sprint(i), Intent: model.IntentHealthFailure,
+				Finished: true, HasDrainTimeout: true, Metadata: []byte(`{"exit_code": 3, "stderr": "first\nbad row: a | b"}`),
+			})
+			l.passes(15 * time.Second)
+		}
+		l.starts("a", func(hb *model.Heartbeat) { hb.Incarnation = "last" }, "s")
+		problems := health.OfGroup(&l.draft.State, l.now, model.DefaultGroup).Problems
+		require.Len(t, problems, 1, name)
+		assert.Contains(t, problems[0].Cause, "a exited with code 3 (last line: bad row: a | b)", name)
+		assert.NotContains(t, problems[0].Advice, "network", name)
+	}
 }
 
 func TestMarkStuck_ADrainCountsOnlyWhileItsWorkHasNoHealthyWorker(t *testing.T) {

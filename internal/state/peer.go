@@ -203,8 +203,16 @@ type Drain struct {
 	StoppedAt time.Time `json:"stopped_at,omitzero"`
 	// ResumedAt is when it last reported work again after StoppedAt, as when a deploy is called off.
 	ResumedAt time.Time `json:"resumed_at,omitzero"`
+	// Busy is true if the newest heartbeat of the drain had work in flight or pending.
+	Busy bool `json:"busy,omitempty"`
 	// Job is set once a notification has ended a run of a job.
 	Job *JobEnd `json:"job,omitempty"`
+}
+
+// IsUnfinished reports whether the process was last heard at work, and has not reported its end. The receiver may be
+// nil.
+func (n *Drain) IsUnfinished() bool {
+	return n != nil && n.Busy && n.FinishedAt.IsZero() && n.StoppedAt.IsZero()
 }
 
 // Stuck records that the progress counter in a peer's heartbeats has stopped growing. It has the counter's value, and

@@ -59,8 +59,8 @@ type RunSet struct {
 	Waits bool `json:"waits,omitempty"`
 	// Announced is true if the process has reported its own crash, with the intent health_failure.
 	Announced bool `json:"announced,omitempty"`
-	// Vanished is true if its heartbeats stopped before its drain had finished.
-	Vanished bool `json:"vanished,omitempty"`
+	// Unfinished is true if the process has left its drain without finishing it.
+	Unfinished bool `json:"vanished,omitempty"`
 	// Tokens has the fencing tokens of the claimed subscriptions, keyed by their position in Subscriptions.
 	Tokens map[int]uint64 `json:"tokens,omitempty"`
 }
@@ -88,8 +88,8 @@ func (s *RunSet) Run(i int) Run {
 		run.EndedAt = model.Later(s.EndedAt, began)
 	}
 	switch {
-	case s.Vanished:
-		run.Detail = model.VanishedInDrain
+	case s.Unfinished:
+		run.Detail = model.UnfinishedDrain
 	case s.End != model.RunCrashed && s.End != model.RunCutOff:
 	case s.Announced:
 		run.Detail = "it reported that itself"

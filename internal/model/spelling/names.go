@@ -5,10 +5,19 @@ import (
 	"strings"
 )
 
+const ellipsis = "…"
+
+// CutEnd makes a text valid UTF-8 of at most the given bytes. If that loses its end, a mark says so.
+func CutEnd(text string, limit int) string {
+	if len(text) <= limit {
+		return strings.ToValidUTF8(text, "")
+	}
+	return strings.ToValidUTF8(text[:limit-len(ellipsis)], "") + ellipsis
+}
+
 // Shorten cuts the middle out of a name that has more than the given bytes, because the names of pods and partitions
 // differ at their ends.
 func Shorten(name string, limit int) string {
-	const ellipsis = "…"
 	if len(name) <= limit {
 		return name
 	}

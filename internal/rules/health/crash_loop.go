@@ -42,6 +42,7 @@ func (t *Problem) describeCrashLoop(s *state.State, now time.Time, some []*state
 	case version != "" && loop.Inherited > 0:
 		t.Cause += ", with version " + version
 	}
+	t.Cause += describeExit(s, group, loop.Last.ID, loop.Last.BeganAt)
 }
 
 // describeBadRollout adds a rollout to the cause if its workers crash or have vanished, because that explains why no

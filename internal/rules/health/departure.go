@@ -213,7 +213,8 @@ func (t *Problem) describeLeavers(s *state.State, now time.Time, all []departure
 		t.Cause, t.Advice = "two processes use the id "+shortName(all[0].InstanceID), adviceOnSharedID
 		return
 	}
-	t.Cause = describeDepartures(s, now, all) + ", and no worker has taken over"
+	t.Cause = describeDepartures(s, now, all) + ", and no worker has taken over" +
+		describeExit(s, group, all[0].Peer.ID, all[0].Peer.ProcessStart())
 	t.Advice = "Start a worker for this work."
 	if !slices.ContainsFunc(all, func(d departure) bool { return !d.hasFinished() }) {
 		t.Advice = adviceAfterFinish(s.Workloads.Of(group).AlertAfter, now.Sub(all[0].at))

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/model/spelling"
 	"github.com/coordsvc/coordsvc/internal/rules/notify"
 	"github.com/coordsvc/coordsvc/internal/state"
@@ -41,7 +42,7 @@ func ErrorOf(s *state.State, a *state.OpenAlarm) string {
 func errorOfSubscription(s *state.State, group, sub string) string {
 	if job := s.Jobs.Of(group, sub); job != nil {
 		if failed := job.OpenFailures(); len(failed) > 0 {
-			return failed[0].Stderr
+			return model.JoinLines(failed[0].Stderr)
 		}
 		return ""
 	}
@@ -61,7 +62,7 @@ func errorOfSubscription(s *state.State, group, sub string) string {
 	}
 	switch said := p.Drain.ExitReport(); {
 	case said.Stderr != "":
-		return said.Stderr
+		return model.TruncateDetail(model.JoinLines(said.Stderr))
 	case said.ExitCode != nil:
 		return fmt.Sprint(worker, " exited with code ", *said.ExitCode)
 	}

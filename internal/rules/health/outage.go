@@ -2,6 +2,7 @@ package health
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -87,11 +88,35 @@ func (t *Problem) describeOutages(s *state.State, now time.Time, key state.Alarm
 	t.Advice = strings.TrimSpace(strings.Join(slices.Compact(advice), " "))
 }
 
-func (t *Problem) describeStops(_ *state.State, now time.Time, some []*state.Outage) {
+// describeExit returns a clause with what a worker has said of its newest crash since a time, or "". The worker may
+// have restarted since.
+func describeExit(s *state.State, group, id string, since time.Time) string {
+	p := s.Peers.LookUp(group, id)
+	if p == nil {
+		return ""
+	}
+	drain := cmp.Or(p.Drain, p.UndoneDrain)
+	if drain == nil || drain.Intent != model.IntentHealthFailure || drain.ReceivedAt.Before(since) {
+		return ""
+	}
+	switch said := drain.ExitReport(); {
+	case said.ExitCode != nil:
+		return fmt.Sprint("; ", shortName(id), " exited with code ", *said.ExitCode, model.DescribeLastLine(said.Stderr))
+	case said.Stderr != "":
+		return "; " + shortName(id) + " failed" + model.DescribeLastLine(said.Stderr)
+	}
+	return ""
+}
+
+func (t *Problem) describeStops(s *state.State, now time.Time, some []*state.Outage) {
 	o := some[0]
-	t.Cause = shortName(o.Subscription) + " " + causes.DescribeStops(o, now) + ", last on " + shortName(o.Worker)
-	t.Advice = "Read the log of " + shortName(o.Worker) + ", and look for long pauses, a bad network or a lost broker. " +
-		"The alarm ends when the work has run for ten minutes."
+	exit := describeExit(s, o.Group, o.Worker, o.Since)
+	t.Cause = shortName(o.Subscription) + " " + causes.DescribeStops(o, now) + ", last on " + shortName(o.Worker) + exit
+	t.Advice = "Read the log of " + shortName(o.Worker)
+	if exit == "" {
+		t.Advice += ", and look for long pauses, a bad network or a lost broker"
+	}
+	t.Advice += ". The alarm ends when the work has run for ten minutes."
 	if o.InOrder {
 		t.Advice = "Find out why " + shortName(o.Worker) + " keeps exiting. If it is a job, give its agent " +
 			"`--next-run-within`. The alarm ends when the work has run for a minute."

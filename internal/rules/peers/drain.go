@@ -61,6 +61,9 @@ func hasWork(hb *model.Heartbeat) bool { return hasWorkInFlight(hb) || len(hb.Su
 
 func hasWorkInFlight(hb *model.Heartbeat) bool { return hb.InFlightCount > 0 || len(hb.Pending) > 0 }
 
+// isBusy is for a heartbeat in a drain. A worker that sends pending has promised to list only what it still works on.
+func isBusy(hb *model.Heartbeat) bool { return hasWorkInFlight(hb) || hb.HasPending && hasWork(hb) }
+
 // reportsNoWork reports whether a heartbeat says that no work is left. An absent in_flight_count or subscriptions field
 // does not count as zero.
 func reportsNoWork(hb *model.Heartbeat) bool {
@@ -74,6 +77,11 @@ const inTransit = time.Second
 // heartbeatInDrain applies a heartbeat from a draining or terminated peer. The caller has checked that the heartbeat
 // does not make the peer healthy again.
 func (r Rules) heartbeatInDrain(d *state.Draft, old, p *state.Peer, hb *model.Heartbeat, seen *model.Seen) {
+	if seen.Newest && p.Drain.Busy != isBusy(hb) {
+		drain := *p.Drain
+		drain.Busy = isBusy(hb)
+		p.Drain = &drain
+	}
 	if seen.Newest && old.Vanished() && p.IsWatched() && hasWork(hb) && d.Now.Before(p.Drain.Deadline) {
 		p.WorkFinished = false // it was only cut off
 		r.markDeparted(d, p, model.StatusDraining, model.EventPeerDraining)

@@ -18,7 +18,7 @@ func Unchanged(p *state.Peer, hb *model.Heartbeat) bool {
 		return false
 	}
 	keepsDraining := p.Status == model.StatusDraining && hasWork(hb) && p.WorksInDrain() &&
-		!isFromAnotherProcess(p.Drain, hb)
+		!isFromAnotherProcess(p.Drain, hb) && p.Drain.Busy == isBusy(hb)
 	if p.Status != model.StatusHealthy && !keepsDraining {
 		return false
 	}

@@ -2,7 +2,6 @@ package peers
 
 import (
 	"fmt"
-	"strings"
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/model"
@@ -22,7 +21,7 @@ func DescribeJob(job *state.Job, now time.Time) string {
 		return "has been running on " + job.Runner + " for " + spelling.Age(now.Sub(job.StartedAt)) + ", and " + success
 	case len(failures) > 0:
 		last := &failures[len(failures)-1]
-		return describeBadRun(last, now) + ", and " + success + lastLineOf(last)
+		return describeBadRun(last, now) + ", and " + success + model.DescribeLastLine(last.Stderr)
 	case job.Trouble != "":
 		return "has missed a run that was due " + spelling.Age(now.Sub(job.NextRunBy())) + " ago, and " + success
 	case job.IsRunning():
@@ -48,12 +47,4 @@ func describeBadRun(run *state.JobRun, now time.Time) string {
 		when += fmt.Sprint(" with exit code ", *run.ExitCode)
 	}
 	return "failed on " + runner + when
-}
-
-func lastLineOf(run *state.JobRun) string {
-	if run.Stderr == "" {
-		return ""
-	}
-	lines := strings.Split(run.Stderr, model.LineSeparator)
-	return " (last line: " + lines[len(lines)-1] + ")"
 }

@@ -93,7 +93,7 @@ func endRuns(
 		if old.HandsBack() || p.HandsBack() {
 			set.End = model.RunHandedBack
 		}
-		set.Vanished = p.Vanished()
+		set.Unfinished = set.Replaced && old.Drain.IsUnfinished() || p.Drain.IsUnfinished() && !p.WorksInDrain()
 		set.EndedAt = endOfDrain(d, old, p)
 	case end.How == state.Crashed && (old.AnnouncedFailure() || p.AnnouncedFailure()):
 		set.End = model.RunCrashed
@@ -175,12 +175,12 @@ func endOfDrain(d *state.Draft, old, p *state.Peer) time.Time {
 const longestRecreate = time.Hour
 
 // firstDrainOf returns the earliest drain of another version that has left one of the subscriptions that p starts. It
-// returns zero if there is none.
+// returns zero if there is none. A crash begins no deploy, even if it is announced.
 func firstDrainOf(d *state.Draft, p *state.Peer, started []string) (first time.Time) {
 	const sampled = 20
 	for _, sub := range started[:min(len(started), sampled)] {
 		former := d.Peers.OrphanOwner(p.Group, sub)
-		if former == nil || former.Episode.Version == p.Version() {
+		if former == nil || former.Episode.Version == p.Version() || former.AnnouncedFailure() {
 			continue
 		}
 		o := former.RefTo(former.Episode.Find(sub))

@@ -34,13 +34,14 @@ func (o *placementUpdate) recordRun(endedAt time.Time) state.Run {
 	step := o.d.StepOfRun(o.Placement)
 	run.Fruitless = step != nil && step.Succeeded == 0 && step.Failed > 0
 	switch p := o.peer(run.ID); {
-	case p == nil || p.Process() != run.Process:
+	case p == nil:
+	case run.End == model.RunDrained && hasLeftUnfinished(p, run.Process):
+		run.Detail = cmp.Or(run.Detail, model.UnfinishedDrain)
+	case p.Process() != run.Process:
 	case run.End == model.RunCrashed && p.TimedOut():
 		run.Ending = model.Stale
 	case run.End == model.RunDrained && p.AnnouncedFailure():
 		run.Ending = model.Crashed
-	case run.End == model.RunDrained && p.Vanished():
-		run.Detail = cmp.Or(run.Detail, model.VanishedInDrain)
 	}
 	if run.Token >= o.ConfigRevision && !run.ReadyAt.IsZero() &&
 		run.EndedAt.Sub(run.ReadyAt) >= failures.MinHealthyRun {
@@ -48,6 +49,15 @@ func (o *placementUpdate) recordRun(endedAt time.Time) state.Run {
 	}
 	o.store(run)
 	return run
+}
+
+// hasLeftUnfinished reports whether a process is gone without finishing its drain. p is the record under its id.
+func hasLeftUnfinished(p *state.Peer, process state.Process) bool {
+	if p.Process() == process {
+		return p.Vanished()
+	}
+	return p.UndoneDrain.IsUnfinished() && p.UndoneDrain.Incarnation == process.Incarnation &&
+		p.FindReplaced(process.Incarnation) == nil
 }
 
 // store adds an ended run to the history. A retry that fails like the run before it takes that run's place. The first
