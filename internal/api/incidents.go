@@ -57,7 +57,8 @@ func incident(r query.Incident) apigen.Incident {
 	out := apigen.Incident{
 		ID: r.ID, Group: orNull(r.Group), State: r.State(), Summary: what, Cause: orNull(cause), Error: orNull(r.Error),
 		StoppedAt: responseTime(r.StoppedAt), OpenedAt: responseTime(r.OpenedAt), EndedAt: timeOrNull(r.EndedAt),
-		ResumedAt: timeOrNull(r.OverAt()), DurationSeconds: r.Length.Seconds(), Subscriptions: append([]string{}, r.Subscriptions...),
+		ResumedAt: timeOrNull(r.OverAt()), DurationSeconds: r.Length.Seconds(),
+		Subscriptions:     append([]string{}, r.Subscriptions...),
 		SubscriptionCount: r.Count, Alarms: mapSlice(r.Kinds, func(t model.EventType) string { return string(t) }),
 		Findings: mapSlice(r.Findings, finding), Messages: mapSlice(r.Messages, incidentMessage),
 	}

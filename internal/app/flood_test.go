@@ -39,7 +39,7 @@ func TestServeHTTP_AMillionStrangersLeaveMemoryAndMetricsFlat(t *testing.T) {
 	log := slog.New(slog.DiscardHandler)
 	p, err := build(t.Context(), o, &net.TCPAddr{IP: net.IPv6loopback}, log)
 	require.NoError(t, err)
-	defer p.close(log)
+	defer func() { assert.NoError(t, p.close(log)) }()
 
 	series := func() int {
 		r := httptest.NewRequestWithContext(t.Context(), http.MethodGet, "/metrics", http.NoBody)

@@ -38,8 +38,8 @@ func isForwarded(s syscall.Signal) bool {
 	switch {
 	case signal.Ignored(s): // under nohup, the program must ignore SIGHUP too
 		return false
-	case s == syscall.SIGCHLD, s == syscall.SIGPIPE, s == syscall.SIGURG, s == syscall.SIGXFSZ: // the agent causes these
-		return false
+	case s == syscall.SIGCHLD, s == syscall.SIGPIPE, s == syscall.SIGURG, s == syscall.SIGXFSZ:
+		return false // the agent causes these itself
 	case isForJobControl(s): // Sidekiq and gunicorn have uses for these, but Ctrl-Z must still suspend the agent
 		return !slices.ContainsFunc([]int{syscall.Stdin, syscall.Stdout, syscall.Stderr}, term.IsTerminal)
 	}

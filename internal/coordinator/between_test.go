@@ -154,3 +154,28 @@ func TestCloseAfterReply_ShowsACrashBetweenHeldHeartbeats(t *testing.T) {
 		})
 	}
 }
+
+func TestHeldHeartbeat_AWatchedWorkerAloneGetsItsWholeTimeout(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		workers    int
+		canServe   []string
+		staleAfter time.Duration
+	}{
+		"watched, and alone":      {1, nil, 11 * time.Second},
+		"watched, beside another": {2, nil, 3 * time.Second},
+		"placed, and alone":       {1, []string{"s"}, 3 * time.Second},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			synctest.Test(t, func(t *testing.T) {
+				first := holders(t, inMemory(t, Options{}), c.workers, c.canServe...)[0]
+				first.disconnect(time.Hour)
+				time.Sleep(c.staleAfter - 10*time.Millisecond)
+				assert.False(t, first.stale())
+				time.Sleep(400 * time.Millisecond)
+				assert.True(t, first.stale())
+			})
+		})
+	}
+}

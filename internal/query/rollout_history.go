@@ -111,7 +111,8 @@ func afterwardsOf(v *state.State, r *state.Rollout, log *state.RolloutLog) *Afte
 			if !open && one.OpenedAt.Before(r.BeganAt) {
 				break
 			}
-			isOfIt := one.Deploy != nil && one.Deploy.Number == r.Number || one.OpenedAt.Before(r.BeganAt) && r.End == ""
+			isOfIt := one.Deploy != nil && one.Deploy.Number == r.Number ||
+				one.OpenedAt.Before(r.BeganAt) && r.End == ""
 			if isOfIt && !one.GrownAt.Before(c.TroubleAt) {
 				a.Incidents = append(a.Incidents, one.ID)
 			}

@@ -1,7 +1,7 @@
 package rules
 
 import (
-	"fmt"
+	"strconv"
 	"testing"
 	"time"
 
@@ -64,6 +64,7 @@ func TestExpirePeer_EndsALongDrainOnlyAfterPending(t *testing.T) {
 
 func TestEndRuns_SaysIfADrainDidNotFinish(t *testing.T) {
 	t.Parallel()
+	isKilled := func(l *timeline) { l.vanishes("a"); l.passes(time.Hour) }
 	restarts := func(l *timeline) {
 		l.vanishes("a")
 		l.passes(5 * time.Second)
@@ -73,7 +74,7 @@ func TestEndRuns_SaysIfADrainDidNotFinish(t *testing.T) {
 		then func(*timeline)
 		want string
 	}{
-		"it is killed":                  {func(l *timeline) { l.vanishes("a"); l.passes(time.Hour) }, model.UnfinishedDrain},
+		"it is killed":                  {isKilled, model.UnfinishedDrain},
 		"its successor has the same id": {restarts, model.UnfinishedDrain},
 		"it reports its end":            {func(l *timeline) { l.exits("a", model.IntentGraceful) }, ""},
 		"it was last heard without work": {func(l *timeline) {
@@ -96,15 +97,16 @@ func TestEndRuns_SaysIfADrainDidNotFinish(t *testing.T) {
 
 func TestDescribeOutages_NamesTheExitCodeAndNotTheNetwork(t *testing.T) {
 	t.Parallel()
-	for name, lives := range map[string]time.Duration{"a crash loop": 5 * time.Second, "repeated stops": 2 * time.Minute} {
+	for name, lives := range map[string]time.Duration{"a loop": 5 * time.Second, "repeated stops": 2 * time.Minute} {
 		l := newTimeline(t)
 		for i := range 4 {
-			l.starts("a", func(hb *model.Heartbeat) { hb.Incarnation = fmt.Sprint(i) }, "s")
+			l.starts("a", func(hb *model.Heartbeat) { hb.Incarnation = strconv.Itoa(i) }, "s")
 			l.passes(lives)
 			l.vanishes("a")
 			l.announce(&model.Shutdown{
-				Group: model.DefaultGroup, InstanceID: "a", Incarnation: fmt.Sprint(i), Intent: model.IntentHealthFailure,
-				Finished: true, HasDrainTimeout: true, Metadata: []byte(`{"exit_code": 3, "stderr": "first\nbad row: a | b"}`),
+				Group: model.DefaultGroup, InstanceID: "a", Incarnation: strconv.Itoa(i),
+				Intent: model.IntentHealthFailure, Finished: true, HasDrainTimeout: true,
+				Metadata: []byte(`{"exit_code": 3, "stderr": "first\nbad row: a | b"}`),
 			})
 			l.passes(15 * time.Second)
 		}

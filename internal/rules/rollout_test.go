@@ -150,7 +150,10 @@ func TestRolloutBegunBy_IgnoresTheWorkersThatACompleteOneHasReplaced(t *testing.
 	c.wait(time.Minute)
 	c.finish("new")
 	require.Equal(t, []string{"[v1] to v2: complete"}, c.rollouts())
-	require.NoError(t, c.entry(func(d *state.Draft) error { peers.Remove(d, c.peer("new").Name(), "removed"); return nil }))
+	require.NoError(t, c.entry(func(d *state.Draft) error {
+		peers.Remove(d, c.peer("new").Name(), "removed")
+		return nil
+	}))
 	c.joinAs("v2", "later", "s")
 	assert.Equal(t, []string{"[v1] to v2: complete"}, c.rollouts())
 }

@@ -83,7 +83,8 @@ func (p *screen) jobRuns(job *query.Job) node {
 		}
 		return row(elementID("run", run.ID, run.Incarnation, run.BeganAt.String()),
 			all(name(run.ID), subline(name(run.Version))), p.clock(run.BeganAt), tookText(run.Duration()),
-			all(runResult(&run.JobRun), exit, subline(name(model.JoinLines(run.Stderr)))), logsLink(&query.Run{LogsURL: run.LogsURL}))
+			all(runResult(&run.JobRun), exit, subline(name(model.JoinLines(run.Stderr)))),
+			logsLink(&query.Run{LogsURL: run.LogsURL}))
 	}).ifEmpty("No run has ended yet.")
 }
 

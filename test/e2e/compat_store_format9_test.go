@@ -77,7 +77,7 @@ func fillPastIncidents(s *service) {
 		})
 		repeatUntilAlarm(s, "recovered", "subscription.orphaned", func() {})
 		s.beat(subscription+"-2", worker)
-		eventually(s.t, "the incident has ended", func() bool { return newestIncident(s, "recovered")["ended_at"] != nil })
+		eventually(s.t, "it has ended", func() bool { return newestIncident(s, "recovered")["ended_at"] != nil })
 	}
 }
 
@@ -165,6 +165,7 @@ func continueIncidents(s *service) {
 	assert.Equal(s.t, []string{key}, slices.Compact(append(p.got("trigger"), p.got("resolve")...)))
 	require.Empty(s.t, openAlarms(s, "results"))
 
-	s.post(202, "/v1/shutdowns", with(runningJob(), object{"instance_id": "cron", "intent": "graceful", "finished": true}))
+	s.post(202, "/v1/shutdowns",
+		with(runningJob(), object{"instance_id": "cron", "intent": "graceful", "finished": true}))
 	assert.Contains(s.t, s.prints("workload", "history", "running-job", "backup"), "cron - succeeded")
 }

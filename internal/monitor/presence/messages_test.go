@@ -28,7 +28,7 @@ func TestFailSince_IsNotMovedBySingleMessages(t *testing.T) {
 			s.Batches = append(s.Batches, Batch{counts, began.Add(time.Duration(i) * time.Second)})
 		}
 		now := began.Add(time.Duration(len(batches)) * time.Second)
-		assert.EqualValues(t, want.fails, FailSince([]*Sender{s}, now).Sub(began).Seconds(), batches)
-		assert.EqualValues(t, want.succeeds, SucceedSince([]*Sender{s}, now).Sub(began).Seconds(), batches)
+		assert.Equal(t, want.fails, FailSince([]*Sender{s}, now).Second(), batches)
+		assert.Equal(t, want.succeeds, SucceedSince([]*Sender{s}, now).Second(), batches)
 	}
 }

@@ -25,7 +25,8 @@ func (t *Problem) describeConflict(s *state.State, a *state.OpenAlarm) {
 	t.adviseOnRivals(rivals.First(maxSampled))
 	switch first := rivals.First(2); {
 	case rivals.Len == 2:
-		t.Cause = shortName(first[0].ID) + " and " + shortName(first[1].ID) + " both report " + shortName(a.Subscription)
+		t.Cause = shortName(first[0].ID) + " and " + shortName(first[1].ID) + " both report " +
+			shortName(a.Subscription)
 	case rivals.Len > 2:
 		t.Cause = shortName(first[0].ID) + " and " + spelling.WithCommas(rivals.Len-1) + " more workers report " +
 			shortName(a.Subscription)

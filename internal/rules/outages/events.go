@@ -14,7 +14,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// An alarm ends under the spelling with which it began. If a new cause needs another, one alarm ends and the next begins.
+// An alarm ends under the spelling with which it began. If a new cause needs another, one alarm ends and the next
+// begins.
 //
 //	the work is                   raised by              ended by
 //	----------------------------  ---------------------  ---------------------------------------------------------
@@ -75,7 +76,8 @@ func (b *eventBatch) add(old, o *state.Outage) {
 		s := b.d.Stalls.Oldest(o.Group, o.Subscription)
 		b.d.Emit(o.Event, model.EventData{
 			Group: o.Group, InstanceID: o.InstanceID, Subscription: o.Subscription, Position: &s.Position,
-			ProgressAt: model.OptionalTime(s.Since), BehindSeconds: s.BehindSeconds, Reason: detail, Incident: o.Incident,
+			ProgressAt: model.OptionalTime(s.Since), BehindSeconds: s.BehindSeconds, Reason: detail,
+			Incident: o.Incident,
 		})
 		return
 	}

@@ -9,8 +9,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// A stop begins at the last sign that the work was done, and ends at the first sign that it is done again, or when it is
-// no longer wanted.
+// A stop begins at the last sign that the work was done, and ends at the first sign that it is done again, or when it
+// is no longer wanted.
 //
 //	a stop of                           begins                               and ends
 //	----------------------------------  -----------------------------------  ----------------------------------
@@ -215,7 +215,8 @@ func (r *review) stuckSince() (since time.Time) {
 // isCut reports whether a worker has only been cut off in a stop, and has gone on with the work.
 func (r *review) isCut(s stop) bool {
 	all := r.d.OrphansOfSubscription(r.Group, r.Subscription, func(state.OrphanRef) bool { return true })
-	return !r.workload.StopWhenCutOff && slices.ContainsFunc(all.First(maxSampledOrphans), func(o state.OrphanRef) bool {
+	isOfCut := func(o state.OrphanRef) bool {
 		return o.WasCutOff && !o.OpenedAt.Before(s.From) && !o.OpenedAt.After(s.To)
-	})
+	}
+	return !r.workload.StopWhenCutOff && slices.ContainsFunc(all.First(maxSampledOrphans), isOfCut)
 }

@@ -54,7 +54,8 @@ func (d *day) checkFigures() {
 	for _, c := range d.figures.chapters {
 		hasAlarm := slices.ContainsFunc(d.figures.alarms, func(a *heldAlarm) bool { return c.contains(a.from) })
 		if hasAlarm || c.down != 0 {
-			d.compare(figure{"the downtime until " + d.clock(c.to), c.period, c.down, func(shortest, longest reading) bounds {
+			name := "the downtime until " + d.clock(c.to)
+			d.compare(figure{name, c.period, c.down, func(shortest, longest reading) bounds {
 				return bounds{d.downtimeIn(c.period, shortest), d.downtimeIn(c.period, longest)}
 			}})
 		}

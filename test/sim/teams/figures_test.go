@@ -98,7 +98,7 @@ func (d *day) noteAlarms(v *state.State, open map[alarmKey]*heldAlarm) {
 				for _, name := range namesUnder(a) {
 					key := alarmKey{r.ID, kind, name, a.Subject}
 					if open[key] == nil {
-						open[key] = &heldAlarm{period: period{time.Now(), never}, alarmKey: key, since: d.trueTime(a.Since)}
+						open[key] = &heldAlarm{period{time.Now(), never}, key, d.trueTime(a.Since), false}
 						if name == "" {
 							f.others = append(f.others, open[key])
 						} else {
@@ -154,7 +154,8 @@ func (d *day) noteIncidents(v *state.State) {
 	const recent = 5
 	f := &d.figures
 	for _, r := range v.Incidents.NewestIn(group, false).First(recent) {
-		if !r.IsAboutService() && !slices.ContainsFunc(f.incidents, func(x reportedIncident) bool { return x.id == r.ID }) {
+		isKnown := slices.ContainsFunc(f.incidents, func(x reportedIncident) bool { return x.id == r.ID })
+		if !isKnown && !r.IsAboutService() {
 			from := d.trueTime(r.StoppedAt)
 			f.incidents = append(f.incidents, reportedIncident{
 				period{from, from.Add(r.Duration(time.Now()))}, r.ID, period{d.trueTime(r.OpenedAt), d.trueTime(r.EndedAt)},
@@ -171,7 +172,8 @@ func (d *day) endChapter() {
 		return leader != nil && leader.View().Incidents.NewestIn(group, true).Len == 0
 	})
 	time.Sleep(slack)
-	c := chapter{period{d.began, time.Now()}, time.Duration(leader.Reader().Reliability(group, 30).Total.Down) * time.Second}
+	down := time.Duration(leader.Reader().Reliability(group, 30).Total.Down) * time.Second
+	c := chapter{period{d.began, time.Now()}, down}
 	d.figures.mu.Lock()
 	defer d.figures.mu.Unlock()
 	for _, earlier := range d.figures.chapters {

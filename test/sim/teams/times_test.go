@@ -143,7 +143,7 @@ func TestJudgeRollout_WaitsForAStuckWorker(t *testing.T) {
 		report, err := x.reader().JudgeRollout(group, "v2")
 		require.NoError(t, err)
 		assert.Equal(t, model.VerdictProgressing, report.Verdict)
-		assert.Contains(t, report.Judgement.String(), "stuck")
+		assert.Contains(t, report.String(), "stuck")
 
 		x.change("new-0", func(hb *model.Heartbeat) { hb.Progress++ })
 		time.Sleep(time.Minute)

@@ -131,7 +131,9 @@ func (d *day) isNoticed(s spell, spoiled period, name string) bool {
 		return true
 	case isFrozen:
 		isFrozenToo := func(w *worker) bool {
-			return slices.ContainsFunc(d.results.of(w), func(o spell) bool { return o.ailment == isFrozen && o.overlaps(s.period) })
+			return slices.ContainsFunc(d.results.of(w), func(o spell) bool {
+				return o.ailment == isFrozen && o.overlaps(s.period)
+			})
 		}
 		return len(slices.DeleteFunc(d.workersIn(s.period), func(w *worker) bool { return !isFrozenToo(w) })) < sharedBy
 	}
