@@ -48,7 +48,7 @@ func (l *timeline) interrupts(id string, during func()) {
 	l.passes(5 * time.Second)
 	l.vanishes(id)
 	n.Intent, n.Finished, n.DrainTimeout, n.NextRunWithin = model.IntentHealthFailure, true, 0, jobPeriod
-	n.Metadata = []byte(`{"exit_code": 0, "interrupted": true, "stderr": "saving | got SIGTERM"}`)
+	n.Metadata = []byte(`{"exit_code": 0, "interrupted": true, "stderr": "saving\ngot SIGTERM"}`)
 	l.announce(&n)
 }
 

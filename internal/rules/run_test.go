@@ -54,7 +54,7 @@ func TestCloseRun_RecordsHowEachRunEnded(t *testing.T) {
 	t.Parallel()
 	for want, end := range map[string]func(*crew){
 		"a failed no database": func(c *crew) { c.fail("a", "s") },
-		"a failed " + strings.Repeat("€", maxDetail/3): func(c *crew) {
+		"a failed " + strings.Repeat("€", maxDetail/3-1) + "…": func(c *crew) {
 			c.refuse("a", strings.Repeat("€", 100), "s")
 		},
 		"a crashed": func(c *crew) { c.vanish("a") },

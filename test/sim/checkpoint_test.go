@@ -152,9 +152,9 @@ func TestScenarioAHandlerLearnsWhyItMustStopAndByWhen(t *testing.T) {
 		left   time.Duration
 	}{
 		"a pause": {func(f *fleet) { f.remedy(model.RemedyPause, "s1") }, "paused", "", grace},
-		"a drain": {func(f *fleet) { f.replaceWorker("next") }, "drained", client.Graceful, 7 * time.Second},
-		"the last worker": {
-			func(f *fleet) { f.announce(f.living()[0], false) }, "drained", client.Graceful, 4 * time.Second,
+		"a drain": {func(f *fleet) { f.replaceWorker("next") }, "drained", client.Graceful, grace},
+		"the last worker": { // it has waited for a successor for 3 of its drain's 10 seconds
+			func(f *fleet) { f.announce(f.living()[0], false) }, "drained", client.Graceful, 7 * time.Second,
 		},
 		"a second process": {func(f *fleet) { f.spawn("first", "old") }, client.StopLost, "", 0},
 	} {
