@@ -97,7 +97,7 @@ func TestStoreCheckReadsARunningOrAStoppedStore(t *testing.T) {
 	s.post(http.StatusCreated, "/v1/webhooks", object{"url": "http://127.0.0.1:1/", "format": "slack"})
 	last := program.Baseline().Commit()
 	fits := last + " can run this store."
-	assert.Regexp(t, "Don't, .* `coordsvc store fold` .* "+fits+"$", s.prints("store", "check", "--for", last[:7]))
+	assert.Equal(t, fits, s.prints("store", "check", "--for", last[:7]))
 	s.terminate()
 	got := operate(t, "", "store", "check", "--for", last, "--data-dir", dir, "--secret-key-file", key)
 	assert.Equal(t, fits+"\n", got.out, got.err)

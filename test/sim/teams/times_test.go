@@ -91,7 +91,7 @@ func TestIncidents_NameOnlyTheirOwnWorkers(t *testing.T) {
 				x.runAll(3, ownWork)
 				for i := range 2 {
 					trouble(x, fmt.Sprint("w", i))
-					time.Sleep(time.Hour)
+					time.Sleep(17 * time.Minute)
 				}
 				all := x.incidents()
 				require.Len(t, all, 2)
