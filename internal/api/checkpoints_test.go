@@ -101,7 +101,7 @@ func TestPostResults_KeepsAStepsRecordUntilASaveLacksIt(t *testing.T) {
 	assert.Zero(t, after(2, fields{"failed": 1, "errors": 1}).Errors, "it was overtaken")
 
 	wild := after(4, fields{"due_in_seconds": 1e300, "failed": 1, "errors": -1, "error": strings.Repeat("€", 99)})
-	assert.Equal(t, strings.Repeat("€", 66), *wild.Error)
+	assert.Equal(t, strings.Repeat("€", 65)+"…", *wild.Error)
 	assert.Equal(t, late.SucceededAt, wild.SucceededAt)
 
 	assert.Nil(t, after(5, nil))

@@ -91,7 +91,11 @@ func TestHeldHeartbeat_ACloseWhileItIsStoredShowsACrash(t *testing.T) {
 				_, err = h.client.Do(r) //nolint:bodyclose // there is no answer
 				require.Error(t, err)
 
-				time.Sleep(5 * time.Second)
+				time.Sleep(time.Second)
+				_, err = h.service.Heartbeat(t.Context(), model.Heartbeat{InstanceID: "shows-that-the-proxy-works"})
+				require.NoError(t, err)
+
+				time.Sleep(4 * time.Second)
 				peer, _ := h.service.Reader().Peer(model.PeerKey{Group: model.DefaultGroup, InstanceID: "a"})
 				assert.Equal(t, c.want, peer.Status)
 			})

@@ -25,6 +25,7 @@ func TestTick_AConnectionThatClosedDuringAPauseShowsNoCrash(t *testing.T) {
 			t.Parallel()
 			synctest.Test(t, func(t *testing.T) {
 				m, d := leading("a")
+				m.Held.Add(state.Name("g", "other"), "1") // it shows that the proxy works
 				m.ConnectionBroke(Link{Name: state.Name("g", "a"), Received: time.Now()})
 				time.Sleep(c.pause)
 
@@ -107,6 +108,7 @@ func TestNoteRemoval_ShortensTheTimeoutOnlyIfTheBreakShowsACrash(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				m, d := leading("a", "b", "c")
 				m.Presence.Record(time.Now(), state.Name("g", "a"), &model.Heartbeat{}, 15*time.Second, false)
+				m.Held.Add(state.Name("g", "other"), "1") // it shows that the proxy works
 				for _, id := range c.broken {
 					m.ConnectionBroke(Link{Name: state.Name("g", id), Received: time.Now()})
 				}
