@@ -49,7 +49,7 @@
     <dependency>
       <groupId>org.axonframework</groupId>
       <artifactId>axon-configuration</artifactId>
-      <version>4.13.2</version>
+      <version>4.13.0</version>
       <scope>test</scope>
     </dependency>
   </dependencies>
