@@ -34,7 +34,8 @@ func (x *OpenAlarms) replace(old, written any) {
 func (x *OpenAlarms) index(a *OpenAlarm, apply func(*tree.Set, string)) {
 	kind, isOfWholeGroup := string(a.Kind), flags(a.Cause != "" && a.Subscription == "")
 	for _, key := range []AlarmKey{{Group: a.Group}, {a.Incident, a.Group}} {
-		apply(&x.byAge, Name(key.Incident, key.Group, kind, isOfWholeGroup, string(a.Cause), timeKey(a.Since), a.about()))
+		apply(&x.byAge,
+			Name(key.Incident, key.Group, kind, isOfWholeGroup, string(a.Cause), timeKey(a.Since), a.about()))
 	}
 	apply(&x.byIncident, Name(a.Incident, kind, isOfWholeGroup, descending(a.RaisedIn), a.about()))
 	for _, sub := range a.Names() {

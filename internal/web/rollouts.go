@@ -101,7 +101,8 @@ func (p *screen) rolloutSentence(r *query.RolloutRecord, now *query.Progress) no
 		pick(r.LongestGap > 0, textf("longest gap {}", rolloutDuration(r, r.LongestGap)), when(!r.Uncertain, "no gap")),
 		when(r.LongestOverlap > 0, textf("longest overlap {}", rolloutDuration(r, r.LongestOverlap))),
 		when(r.Uncertain, "times are uncertain, because coordsvc, its store or the bus was down"),
-		when(r.Afterwards != nil || !r.CountsCrashes && (r.Log.CrashCount+r.Log.Failures > 0 || !r.Outlook.HasBadRuns()),
+		when(r.Afterwards != nil ||
+			!r.CountsCrashes && (r.Log.CrashCount+r.Log.Failures > 0 || !r.Outlook.HasBadRuns()),
 			crashesOf(r, pick(r.EndedAt.IsZero(), "no new worker has crashed", "no crash during the rollout"))),
 		p.afterwards(r),
 		when(r.End == "", span("late", overdue)),

@@ -109,7 +109,7 @@ func fillReopenedRollout(s *service) {
 		starts++
 		deployed(s, "reopened", "2", object{"incarnation": strconv.Itoa(starts)})
 	})
-	eventually(s.t, "its version is failing", func() bool { return newestRollout(s, "reopened")["verdict"] == "failing" })
+	eventually(s.t, "it is failing", func() bool { return newestRollout(s, "reopened")["verdict"] == "failing" })
 }
 
 // fillRolloutOfFailingMessages deploys a version whose messages all fail.

@@ -9,8 +9,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
-// describeStalls sets the most common cause of some stalls. They get their own words if all are failing work, or all are
-// behind.
+// describeStalls sets the most common cause of some stalls. They get their own words if all are failing work, or all
+// are behind.
 func (t *Problem) describeStalls(s *state.State, now time.Time, some []*state.OpenAlarm) {
 	group := some[0].Group
 	var first *state.Stall

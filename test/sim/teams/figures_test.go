@@ -158,7 +158,9 @@ func (d *day) noteIncidents(v *state.State) {
 		if !isKnown && !r.IsAboutService() {
 			from := d.trueTime(r.StoppedAt)
 			f.incidents = append(f.incidents, reportedIncident{
-				period{from, from.Add(r.Duration(time.Now()))}, r.ID, period{d.trueTime(r.OpenedAt), d.trueTime(r.EndedAt)},
+				period{from, from.Add(r.Duration(time.Now()))},
+				r.ID,
+				period{d.trueTime(r.OpenedAt), d.trueTime(r.EndedAt)},
 			})
 		}
 	}

@@ -114,7 +114,8 @@ func (w *worker) reportResults(hb *model.Heartbeat) {
 		hb.Messages = new(w.messages)
 	}
 	if w.Results.ReportsLag {
-		work := model.Work{Position: time.Now().Unix(), HasPosition: true, BehindSeconds: float64(time.Now().Unix() % 40)}
+		now := time.Now().Unix()
+		work := model.Work{Position: now, HasPosition: true, BehindSeconds: float64(now % 40)}
 		if from, isSlow := w.since(fallsBehind); isSlow {
 			work.BehindSeconds = time.Since(from).Seconds()
 		}

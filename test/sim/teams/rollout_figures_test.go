@@ -31,7 +31,8 @@ func (d *day) noteRollouts(records []query.RolloutRecord) {
 		at := slices.IndexFunc(d.figures.rollouts, func(x reportedRollout) bool { return x.record.Number == r.Number })
 		switch {
 		case at < 0 && !r.EndedAt.IsZero():
-			d.figures.rollouts = append(d.figures.rollouts, reportedRollout{period{d.trueTime(r.BeganAt), time.Now()}, *r})
+			d.figures.rollouts = append(d.figures.rollouts,
+				reportedRollout{period{d.trueTime(r.BeganAt), time.Now()}, *r})
 		case at >= 0 && d.figures.rollouts[at].record.End == state.RolloutComplete:
 			first := &d.figures.rollouts[at].record
 			assert.Equal(d.t, []any{tookOf(first), first.LongestGap, first.Log.CrashCount},
@@ -72,8 +73,10 @@ func (d *day) startOf(r *reportedRollout, isSure bool) time.Time {
 		start = model.Earlier(start, w.alive.from)
 		var last *worker
 		for _, old := range slices.Concat(d.workers, d.replacements) {
-			follows := old.has(w.names[0]) && old.worksFrom.Before(old.workedUntil) && old.alive.from.Before(w.alive.from)
-			if follows && old.workedUntil.Before(w.worksFrom) && (last == nil || old.workedUntil.After(last.workedUntil)) {
+			follows := old.has(w.names[0]) && old.worksFrom.Before(old.workedUntil) &&
+				old.alive.from.Before(w.alive.from)
+			if follows && old.workedUntil.Before(w.worksFrom) &&
+				(last == nil || old.workedUntil.After(last.workedUntil)) {
 				last = old
 			}
 		}
@@ -81,7 +84,8 @@ func (d *day) startOf(r *reportedRollout, isSure bool) time.Time {
 		case last == nil || last.version == w.version || w.worksFrom.After(r.lasted.to):
 		case !isSure:
 			start = model.Earlier(start, model.Earlier(last.workedUntil, orNever(last.toldAt)))
-		case last.noticeArrived && last.Announces && d.Naming == fixedNames && w.worksFrom.Sub(last.toldAt) < d.AlertAfter:
+		case last.noticeArrived && last.Announces && d.Naming == fixedNames &&
+			w.worksFrom.Sub(last.toldAt) < d.AlertAfter:
 			start = model.Earlier(start, last.toldAt)
 		}
 	}
