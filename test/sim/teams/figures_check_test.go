@@ -116,7 +116,8 @@ func (d *day) anythingChangesIn(p period) bool {
 // restartsUnseen reports whether a worker has taken its id before the last process under it could time out.
 func (d *day) restartsUnseen(w *worker) bool {
 	return slices.ContainsFunc(d.workers, func(old *worker) bool {
-		return old != w && old.id == w.id && (period{old.alive.to, old.missedAt().Add(d.Timeout)}).contains(w.alive.from)
+		return old != w && old.id == w.id &&
+			(period{old.alive.to, old.missedAt().Add(d.Timeout)}).contains(w.alive.from)
 	})
 }
 

@@ -58,7 +58,8 @@ func without(all []period, cuts ...period) []period {
 		}
 		var rest []period
 		for _, p := range all {
-			rest = append(rest, period{p.from, model.Earlier(p.to, cut.from)}, period{model.Later(p.from, cut.to), p.to})
+			rest = append(rest,
+				period{p.from, model.Earlier(p.to, cut.from)}, period{model.Later(p.from, cut.to), p.to})
 		}
 		all = slices.DeleteFunc(rest, func(p period) bool { return p.length() <= 0 })
 	}
