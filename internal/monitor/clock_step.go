@@ -13,6 +13,10 @@ import (
 // minClockStep is the smallest step of the wall clock that matters to an alarm.
 const minClockStep = 2 * time.Second
 
+// onWallClock returns a time from memory as the wall clock would have shown it, had it been right. Its age comes from
+// the monotonic readings.
+func onWallClock(d *state.Draft, at time.Time) time.Time { return d.Now.Add(at.Sub(d.Now)).UTC() }
+
 // wallClock detects steps. Only the writer uses it.
 type wallClock struct {
 	// last is the time of the last entry, with its monotonic reading.

@@ -96,7 +96,7 @@ func (m *Monitor) markSilent(d *state.Draft) {
 		if known && !d.Full() && lag.Silent(limit) {
 			peers.MarkStalled(d, &state.Stall{
 				Group: lag.Group, InstanceID: lag.InstanceID, Subscription: lag.Subscription, Position: lag.Position,
-				Since: lag.SilentSince.UTC(), Reports: lag.Reports, BehindSeconds: lag.BehindSeconds,
+				Since: onWallClock(d, lag.SilentSince), Reports: lag.Reports, BehindSeconds: lag.BehindSeconds,
 			})
 		}
 	}
@@ -128,7 +128,7 @@ func (m *Monitor) reconcileStalls(d *state.Draft) {
 		if known && d.Now.Sub(lag.AdvancedAt) >= m.rules.Settings(d, lag.Group).StuckAfter/2 {
 			peers.MarkStalled(d, &state.Stall{
 				Group: lag.Group, InstanceID: lag.InstanceID, Subscription: lag.Subscription, Position: lag.Position,
-				Since: lag.AdvancedAt.UTC(), BehindSeconds: lag.BehindSeconds,
+				Since: onWallClock(d, lag.AdvancedAt), BehindSeconds: lag.BehindSeconds,
 			})
 			// Check again later, because a pause ends the stall without removing its cause.
 			m.stalls.Start(name, m.rules.Settings(d, lag.Group).StuckAfter)

@@ -136,7 +136,7 @@ func (w *workReview) reviewMessages(d *state.Draft, group string, senders []pres
 		case stall != nil && stall.Reason == state.StallFailing:
 			w.raised[name] = true
 			if counts.AreWorking() && !d.Full() {
-				peers.EndStallAt(d, stall, presence.SucceedSince(bySub[sub], d.Now))
+				peers.EndStallAt(d, stall, onWallClock(d, presence.SucceedSince(bySub[sub], d.Now)))
 				delete(w.raised, name)
 			}
 		case !counts.AreFailing():
@@ -149,8 +149,8 @@ func (w *workReview) reviewMessages(d *state.Draft, group string, senders []pres
 				continue
 			}
 			stall = &state.Stall{
-				Group: group, InstanceID: mostFailing(bySub[sub]).ID, Subscription: sub, Since: s.failsSince.UTC(),
-				Reason: state.StallFailing, Messages: counts,
+				Group: group, InstanceID: mostFailing(bySub[sub]).ID, Subscription: sub,
+				Since: onWallClock(d, s.failsSince), Reason: state.StallFailing, Messages: counts,
 			}
 			if peers.MarkWorkStalled(d, stall) {
 				w.raised[name] = true
@@ -232,7 +232,7 @@ func (w *workReview) reviewLag(d *state.Draft, lag *presence.Lag, alertAfter tim
 		}
 		peers.MarkWorkStalled(d, &state.Stall{
 			Group: lag.Group, InstanceID: lag.InstanceID, Subscription: lag.Subscription, Position: lag.Position,
-			Since: since.UTC(), Reason: state.StallBehind, BehindSeconds: lag.BehindSeconds,
+			Since: onWallClock(d, since), Reason: state.StallBehind, BehindSeconds: lag.BehindSeconds,
 		})
 	}
 	s.since, s.lag = d.Now, lag.BehindSeconds

@@ -79,6 +79,22 @@ func TestIncidents_LastFromTheFirstStopToTheEndOfTheLast(t *testing.T) {
 	}
 }
 
+func TestIncidents_KeepTheirLengthIfTheClockStepsBeforeTheAlarm(t *testing.T) {
+	t.Parallel()
+	playScript(t, func(x *script) {
+		x.runAll(1, ownWork)
+		for beat := range int64(60) {
+			x.change("w0", func(hb *model.Heartbeat) { hb.Messages = &model.MessageCounts{Failed: 50 * beat} })
+			if beat == 6 {
+				x.service.clock.stepSeconds.Add(3600)
+			}
+			time.Sleep(5 * time.Second)
+		}
+		require.Len(t, x.incidents(), 1)
+		assert.InDelta(t, 300, x.incidents()[0].Length.Seconds(), 10)
+	})
+}
+
 func TestIncidents_NameOnlyTheirOwnWorkers(t *testing.T) {
 	t.Parallel()
 	for name, trouble := range map[string]func(x *script, id string){
@@ -177,5 +193,16 @@ func TestRollouts_ACompleteOneKeepsItsFiguresInALaterCrashLoop(t *testing.T) {
 		require.NotNil(t, after[0].Afterwards)
 		assert.Equal(t, 5, after[0].Afterwards.Crashes)
 		assert.Contains(t, after[0].Afterwards.Incidents, x.incidents()[0].ID)
+
+		x.kill(2*time.Minute, "w0")
+		x.run("w0", "v1", ownWork(0)...)
+		time.Sleep(5 * time.Minute)
+		rolledBack, err := x.reader().Rollouts(group)
+		require.NoError(t, err)
+		gate, err := x.reader().JudgeRollout(group, "v1")
+		require.NoError(t, err)
+		assert.Equal(t, 3*time.Second, rolledBack[0].LongestGap)
+		assert.InDelta(t, 120, gate.LongestGap.Seconds(), 5)
+		assert.Equal(t, gate.LongestGap, rolledBack[0].Afterwards.LongestGap)
 	})
 }
