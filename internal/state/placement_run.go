@@ -74,11 +74,13 @@ func (p *Peer) UnlabelledStart() time.Time {
 	return p.StartedAt
 }
 
-// Worked reports whether the run counts as time in which the work was done. One that failed or crashed soon after its
-// start does not, and neither does a fruitless one.
+// hasRun reports whether the run has done the work for any time.
+func (r *Run) hasRun() bool { return !r.ReadyAt.IsZero() && !r.Fruitless }
+
+// Worked reports whether the run has shown that its worker can do the work. One that failed or crashed soon after its
+// start has not, and neither has a fruitless one.
 func (r *Run) Worked() bool {
-	return !r.ReadyAt.IsZero() && !r.Fruitless &&
-		(!r.End.Bad() || r.EndedAt.Sub(r.ReadyAt) >= failures.MinHealthyRun)
+	return r.hasRun() && (!r.End.Bad() || r.EndedAt.Sub(r.ReadyAt) >= failures.MinHealthyRun)
 }
 
 // LeavesGap reports whether the time after the run counts as a gap. It does not after a pause, or if the worker was

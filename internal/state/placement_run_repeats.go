@@ -15,6 +15,8 @@ type Repeats struct {
 	Token     uint64    `json:"token"`
 	GrantedAt time.Time `json:"granted_at"`
 	Detail    string    `json:"detail,omitempty"`
+	// RanFor adds up the time for which the earlier runs have done the work.
+	RanFor time.Duration `json:"ran_for_ns,omitempty"`
 }
 
 // Series returns the run's Repeats, or those of a single run.
@@ -45,5 +47,9 @@ func (r *Run) FailsLike(other *Run) bool {
 func (r *Run) Absorb(previous *Run) {
 	series := previous.Series()
 	series.Count += r.Series().Count
+	series.RanFor += r.Series().RanFor
+	if previous.hasRun() {
+		series.RanFor += previous.EndedAt.Sub(previous.ReadyAt)
+	}
 	r.Repeats = &series
 }

@@ -92,14 +92,21 @@ func (d *Draft) placedSpans(group, sub string) (spans []RunSpan) {
 	if x == nil || x.Token == 0 {
 		return nil
 	}
-	for run := range d.Runs.Newest(group, sub) {
-		if record, _ := d.Runs.recordOf(group, sub, run.place()); run.Worked() {
+	add := func(record string, run *Run) {
+		if run.hasRun() {
 			spans = append(spans, d.corrected(record, RunSpan{run.ReadyAt, run.EndedAt}))
 		}
+		if earlier := run.Series(); earlier.RanFor > 0 { // the history has only their sum
+			spans = append(spans, d.corrected(record, RunSpan{earlier.GrantedAt, earlier.GrantedAt.Add(earlier.RanFor)}))
+		}
+	}
+	for run := range d.Runs.Newest(group, sub) {
+		record, _ := d.Runs.recordOf(group, sub, run.place())
+		add(record, &run)
 	}
 	for i := range d.endedRuns {
-		if run := &d.endedRuns[i]; run.Subscription == sub && run.Group == group && run.Worked() {
-			spans = append(spans, RunSpan{run.ReadyAt, run.EndedAt})
+		if run := &d.endedRuns[i]; run.Subscription == sub && run.Group == group {
+			add(SortableUint(d.Number), run)
 		}
 	}
 	// A retry of failing work counts only once it has shown that it works, but then from its beginning.

@@ -72,13 +72,11 @@ func (w *witness) look(f *fleet) {
 	w.lookedAt = now
 }
 
-// hasWorked reports whether a run counts as work. One that fails soon does not, and nobody can tell yet for a retry
-// that still runs. doubt is edge for the reading with the longest stops, and otherwise its negative.
+// hasWorked reports whether a run counts as work. Nobody can tell yet for a retry that still runs. doubt is edge for the
+// reading with the longest stops, and otherwise its negative.
 func (w *witness) hasWorked(sub string, r *trueRun, doubt time.Duration) bool {
-	if r.To.Equal(w.lookedAt) {
-		return doubt < 0 || !slices.ContainsFunc(w.alarms[sub], func(a *heldAlarm) bool { return a.To.Equal(r.To) })
-	}
-	return r.handler.stopping || r.To.Sub(r.From) >= failures.MinHealthyRun+doubt
+	isUnderAlarm := slices.ContainsFunc(w.alarms[sub], func(a *heldAlarm) bool { return a.To.Equal(r.To) })
+	return !r.To.Equal(w.lookedAt) || doubt < 0 || !isUnderAlarm
 }
 
 // stopsOf returns the times between a subscription's runs, and after the last.

@@ -132,9 +132,13 @@ func (r *review) lookBack(stops []stop) time.Time {
 func (r *review) gaps(hasAlarm bool) (gaps []stop) {
 	spans := r.d.RunSpans(r.Group, r.Subscription)
 	missedAt, followsRun := r.missing(hasAlarm, spans)
-	var ranUntil time.Time
-	if r.IsDown && len(spans) > 0 && spans[0].From.After(r.CountedTo) { // failed runs have filled the history since
+	// The history may begin during a stop, if the work has never run before, or if failed runs have filled it since.
+	ranUntil := missedAt
+	if r.IsDown {
 		ranUntil = r.CountedTo
+	}
+	if len(spans) == 0 || !spans[0].From.After(ranUntil) {
+		ranUntil = time.Time{}
 	}
 	for _, run := range spans {
 		if !ranUntil.IsZero() && run.From.After(ranUntil) {
