@@ -5889,6 +5889,10 @@ components:
       properties:
         crashes: {type: integer, minimum: 0, description: 'How many of its processes have crashed.'}
         failed_runs: {type: integer, minimum: 0, description: 'How many runs of placed work have failed on it.'}
+        longest_gap_seconds:
+          type: number
+          format: double
+          description: The longest gap since the version began to fail, also that of a rollback. Absent for none.
         incidents:
           type: array
           description: The ids of the incidents that this has caused.

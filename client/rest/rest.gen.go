@@ -2767,6 +2767,9 @@ type RolloutAfterwards struct {
 
 	// Incidents The ids of the incidents that this has caused.
 	Incidents []string `json:"incidents"`
+
+	// LongestGapSeconds The longest gap since the version began to fail, also that of a rollback. Absent for none.
+	LongestGapSeconds *float64 `json:"longest_gap_seconds,omitempty"`
 }
 
 // RolloutHistory defines model for RolloutHistory.

@@ -71,6 +71,7 @@ func rolloutRecord(r query.RolloutRecord) apigen.RolloutRecord {
 	if a := r.Afterwards; a != nil {
 		out.Afterwards = &apigen.RolloutAfterwards{
 			Crashes: a.Crashes, FailedRuns: a.FailedRuns, Incidents: orEmpty(a.Incidents),
+			LongestGapSeconds: orNull(a.LongestGap.Seconds()),
 		}
 	}
 	if len(r.Log.Samples) > 0 { // a rollout from an older version has no log

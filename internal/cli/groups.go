@@ -197,8 +197,12 @@ func rolloutNote(r *rest.RolloutRecord) string {
 		notes = append(notes, "failed runs: "+strconv.Itoa(*r.FailedRuns))
 	}
 	if a := r.Afterwards; a != nil {
-		notes = append(notes, strings.Join(slices.Insert(slices.Clone(a.Incidents), 0,
-			model.DescribeAfterwards(a.Crashes, a.FailedRuns)), ", see "))
+		var gap string
+		if a.LongestGapSeconds != nil {
+			gap = lengthText(*a.LongestGapSeconds)
+		}
+		trouble := model.DescribeAfterwards(a.Crashes, a.FailedRuns, gap)
+		notes = append(notes, strings.Join(append([]string{trouble}, a.Incidents...), ", see "))
 	}
 	if r.LongestOverlapSeconds != nil {
 		notes = append(notes, "work ran twice for up to "+lengthText(*r.LongestOverlapSeconds))

@@ -69,17 +69,19 @@ func (j Judgement) String() string {
 	return j.Subject + " " + j.Phrase + ": " + j.Detail
 }
 
-// DescribeAfterwards says what trouble has followed a complete rollout, as in "3 crashes after it was complete".
-func DescribeAfterwards(crashes, failedRuns int) string {
+// DescribeAfterwards says what trouble has followed a complete rollout, as in "3 crashes after it was complete". gap is
+// the length of its longest gap, or "".
+func DescribeAfterwards(crashes, failedRuns int, gap string) string {
 	var parts []string
-	add := func(n int, one, many string) {
-		if n == 1 {
-			parts = append(parts, "1 "+one)
-		} else if n > 1 {
-			parts = append(parts, spelling.WithCommas(n)+" "+many)
-		}
+	if crashes > 0 {
+		parts = append(parts, spelling.Count(crashes, "crash", "crashes"))
 	}
-	add(crashes, "crash", "crashes")
-	add(failedRuns, "failed run", "failed runs")
-	return cmp.Or(strings.Join(parts, " and "), "trouble") + " after it was complete"
+	if failedRuns > 0 {
+		parts = append(parts, spelling.Count(failedRuns, "failed run", "failed runs"))
+	}
+	text := cmp.Or(strings.Join(parts, " and "), "trouble") + " after it was complete"
+	if gap != "" {
+		text += ", with a longest gap of " + gap
+	}
+	return text
 }

@@ -32,6 +32,8 @@ type RolloutRecord struct {
 // Afterwards is the trouble that has followed a complete rollout.
 type Afterwards struct {
 	Crashes, FailedRuns int
+	// LongestGap is set if the trouble has reopened the rollout, and includes the gaps of a rollback.
+	LongestGap time.Duration
 	// Incidents has the ids of those in which the trouble has raised alarms, the newest first.
 	Incidents []string
 }
@@ -74,6 +76,8 @@ func (rd *Reader) withAllGaps(v *state.State, r *state.Rollout, now time.Time) R
 		}
 		record.LongestGap = max(record.LongestGap, state.LongestGap(record.Log.Gaps))
 		record.LongestOverlap = handovers.LongestOverlap
+	} else if a := record.Afterwards; a != nil && r.End == "" {
+		a.LongestGap = max(a.LongestGap, state.LongestGap(rd.gaps.get(v, r, now).Gaps))
 	}
 	if rd.rules.Settings(v, r.Group).Shared {
 		record.LongestOverlap = 0
@@ -105,6 +109,9 @@ func afterwardsOf(v *state.State, r *state.Rollout, log *state.RolloutLog) *Afte
 	a := Afterwards{Crashes: max(log.CrashCount-c.CrashCount, 0), FailedRuns: log.Failures - c.Failures}
 	if a.Crashes+a.FailedRuns == 0 && r.End == state.RolloutComplete {
 		return nil
+	}
+	if !r.EndedAt.Equal(c.EndedAt) {
+		a.LongestGap = state.LongestGap(log.Gaps)
 	}
 	for _, open := range []bool{true, false} {
 		for _, one := range v.Incidents.NewestIn(r.Group, open).From("") {
@@ -217,7 +224,8 @@ func (c *gapCache) get(v *state.State, r *state.Rollout, now time.Time) deploys.
 
 func unstoredGaps(v *state.State, r *state.Rollout, now time.Time) deploys.Handovers {
 	if v.WatchedRollouts.Contains(r) {
-		return deploys.HandoversSince(v, r.Group, r.BeganAt, now)
+		log := v.LogOf(r)
+		return deploys.HandoversSince(v, r.Group, log.GapsSince(r), now)
 	}
 	return deploys.Handovers{Gaps: placement.OpenGaps(v, r, now)}
 }

@@ -69,11 +69,14 @@ func (rd *Reader) JudgeRollout(group, version string) (RolloutReport, error) {
 func (rd *Reader) addGaps(v *state.State, group string, report *RolloutReport) {
 	version, now := report.judged().Name, report.Now
 	if r := v.NewestRollout(group); r != nil {
-		isUndone := slices.Contains(r.From, version) && r.End != state.RolloutComplete && v.LogOf(r).Completion == nil
+		isUndone := slices.Contains(r.From, version) && r.End != state.RolloutComplete
 		if r.Version == version || isUndone {
 			record := rd.withAllGaps(v, r, now)
 			report.LongestGap, report.LongestOverlap = record.LongestGap, record.LongestOverlap
 			report.Uncertain = record.Uncertain
+			if isUndone && record.Afterwards != nil { // the other figures are those of the deploy
+				report.LongestGap, report.LongestOverlap, report.Uncertain = record.Afterwards.LongestGap, 0, r.Uncertain
+			}
 			return
 		}
 	}

@@ -268,7 +268,7 @@ func (d *Draft) putRollout(t *Rollouts, r *Rollout) {
 		other = r.Group
 		d.RecordSample(r)
 	} else {
-		d.keepCompletion(t.Get(other))
+		d.startGapsAnew(t.Get(other))
 	}
 	put(d, &t.Table, other, nil)
 	put(d, &t.Table, r.name(), r)

@@ -38,6 +38,25 @@ func (d *Draft) keepCompletion(r *Rollout) {
 	}
 }
 
+// startGapsAnew makes the log of a complete rollout that is reopened collect only the later gaps. r may be nil.
+func (d *Draft) startGapsAnew(r *Rollout) {
+	if r == nil || r.End != RolloutComplete {
+		return
+	}
+	d.keepCompletion(r)
+	l := d.NewestLog(r)
+	l.Gaps = nil
+	d.editLog(r, &l)
+}
+
+// GapsSince returns the time from which the log of a rollout has its gaps.
+func (l *RolloutLog) GapsSince(r *Rollout) time.Time {
+	if l.Completion != nil {
+		return l.Completion.TroubleAt
+	}
+	return r.BeganAt
+}
+
 // Restore gives copies of a rollout and its log the figures of the completion. The chart keeps its later samples while
 // the rollout is current.
 func (c *Completion) Restore(r *Rollout, l *RolloutLog) {

@@ -115,7 +115,8 @@ func (p *screen) afterwards(r *query.RolloutRecord) node {
 	if a == nil {
 		return nil
 	}
-	text := span("late", model.DescribeAfterwards(a.Crashes, a.FailedRuns))
+	gap := pick(a.LongestGap > 0, durationText(a.LongestGap), "")
+	text := span("late", model.DescribeAfterwards(a.Crashes, a.FailedRuns, gap))
 	if len(a.Incidents) == 0 {
 		return text
 	}

@@ -68,12 +68,7 @@ func capitalise(s string) string {
 	return strings.ToUpper(s[:1]) + s[1:]
 }
 
-func countNoun(n int, one, many string) string {
-	if n == 1 {
-		return "1 " + one
-	}
-	return formatThousands(n) + " " + many
-}
+func countNoun(n int, one, many string) string { return spelling.Count(n, one, many) }
 
 // joinFirst joins the first limit names, and appends the number of the rest.
 func joinFirst(names []string, limit int) string {

@@ -11,10 +11,13 @@ func WithCommas(n int) string {
 	return s
 }
 
-// CountIs begins a phrase, as in "1 worker is" or "1,200 workers are".
-func CountIs(n int, noun string) string {
+// Count formats a number with its noun, as in "1 crash" or "1,200 crashes".
+func Count(n int, one, many string) string {
 	if n == 1 {
-		return "1 " + noun + " is"
+		return "1 " + one
 	}
-	return WithCommas(n) + " " + noun + "s are"
+	return WithCommas(n) + " " + many
 }
+
+// CountIs begins a phrase, as in "1 worker is" or "1,200 workers are".
+func CountIs(n int, noun string) string { return Count(n, noun+" is", noun+"s are") }

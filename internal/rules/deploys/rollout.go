@@ -316,7 +316,8 @@ func endRollout(d *state.Draft, r *state.Rollout, end state.RolloutEnd, at time.
 	if end != state.RolloutFailing { // that verdict was emitted when the failure began
 		d.EmitVerdict(r, model.Verdict(end), r.Left)
 	}
-	handovers := findHandovers(&d.State, r.Group, d.EndedWatchedRuns(), r.BeganAt, d.Now)
+	log := d.NewestLog(r)
+	handovers := findHandovers(&d.State, r.Group, d.EndedWatchedRuns(), log.GapsSince(r), d.Now)
 	r.LongestGap = state.LongestGap(handovers.Gaps)
 	r.LongestOverlap = handovers.LongestOverlap
 	for _, gap := range handovers.Gaps {
