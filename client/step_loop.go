@@ -66,7 +66,7 @@ func (l *stepLoop) run(ctx context.Context) error {
 		switch {
 		case a == nil:
 		case ctx.Err() != nil: // a cancelled step is not a success, and has not used up its period
-			l.locked(l.recordCancelled)
+			l.locked(func() { l.recordCancelled(a, err) })
 			return err
 		case err == nil:
 			l.locked(func() { l.recordSuccess(a) })

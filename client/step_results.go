@@ -71,9 +71,10 @@ func (l *stepLoop) warnOfSpinning(a *attempt) {
 	}
 }
 
-// recordCancelled logs and reports that a stop has cancelled the running step. The caller must hold the worker's mutex.
-func (l *stepLoop) recordCancelled() {
-	if l.limitedBy == "" {
+// recordCancelled logs and reports that a stop has cut a step, unless the step has still returned a new checkpoint. The
+// caller must hold the worker's mutex.
+func (l *stepLoop) recordCancelled(a *attempt, failure error) {
+	if hasResult := failure == nil && l.checkpoint.value != a.value; hasResult || l.limitedBy == "" {
 		return
 	}
 	l.logger().Warn("step was cut, and will be repeated", "by", l.limitedBy)

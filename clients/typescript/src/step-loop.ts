@@ -42,6 +42,8 @@ export class StepLoop implements Steps {
   #wakeAt = -Infinity;
   #queued = false;
   #stepping = false;
+  /** The setting by which a stop has cancelled the running step. */
+  #cancelledBy: string | undefined;
   #seenMoves = 0;
   #spins = 0;
   /** When a success was last put into the outbox. */
@@ -148,9 +150,14 @@ export class StepLoop implements Steps {
 
   noteCut(setting: string): void {
     if (!this.#stepping) return;
-    this.share.warn(`the step of ${this.share.subscription} was cut by ${setting}, and will be repeated`);
-    this.#record.cutBy = setting;
+    this.#cancelledBy = setting;
     this.noteStop(clock());
+  }
+
+  #reportCut(): void {
+    this.share.warn(`the step of ${this.share.subscription} was cut by ${this.#cancelledBy}, and will be repeated`);
+    this.#record.cutBy = this.#cancelledBy;
+    this.checkpoint.tell(AT_ONCE);
   }
 
   async #inSlot(): Promise<void> {
@@ -158,10 +165,14 @@ export class StepLoop implements Steps {
     this.#stepping = true;
     this.share.chosenWait = undefined;
     this.share.countReport();
+    const before = this.checkpoint.text;
+    let hasResult = false; // a step that ignores its signal may still return a new checkpoint
     try {
       await (this.step.timeout ? this.#withTimeout() : runOnce(this.step.once, this.share));
+      hasResult = this.checkpoint.text !== before;
     } finally {
       this.#stepping = false;
+      if (this.#cancelledBy && !hasResult) this.#reportCut();
       this.slots.release();
     }
   }

@@ -61,6 +61,7 @@ class StepLoop:
         self._began = 0.0
         self._extra = self._record.extra_done
         self._progress = checkpoint.text, share._position
+        self._cancelled_by, self._has_result = "", False
 
     async def run(self) -> None:
         share = self._share
@@ -152,9 +153,17 @@ class StepLoop:
 
     def note_cut(self, setting: str) -> None:
         if self._stepping:
-            log.warning("the step of %s was cut by %s, and will be repeated", self._share.subscription, setting)
-            self._record.cut_by = setting
+            self._cancelled_by = setting
             self.note_stop(clock())
+
+    def _report_cut(self) -> None:
+        """A step that ignores its cancellation may still return a new checkpoint, and is then not repeated."""
+        if self._cancelled_by and not self._has_result:
+            log.warning(
+                "the step of %s was cut by %s, and will be repeated", self._share.subscription, self._cancelled_by
+            )
+            self._record.cut_by = self._cancelled_by
+            self._checkpoint.tell(AT_ONCE)
 
     def time_left(self) -> float:
         return self._began + self._step.timeout - clock() if self._stepping and self._step.timeout else math.inf
@@ -170,7 +179,7 @@ class StepLoop:
         share = self._share
         self._began, self._extra = clock(), self._record.extra_asked
         self._progress = self._checkpoint.text, share._position
-        self._stepping = True
+        self._stepping, self._has_result = True, False
         share._begin_step()
         share._count_report()
         try:
@@ -178,6 +187,7 @@ class StepLoop:
                 await call(self._once, share, on_loop=inspect.iscoroutinefunction(self._step.function))
         finally:
             self._stepping = False
+            self._report_cut()
             self._slots.release()
 
     def _once(self, share: Share) -> Awaitable[None] | None:
@@ -201,6 +211,7 @@ class StepLoop:
     def _finish(self, result: object) -> None:
         if result is not None:
             self._share.save(result)
+        self._has_result = self._checkpoint.text != self._progress[0]
         if not self._share.lost.is_set():  # a step that was cut is no success, and has not used up its period
             self.check_timeout()
             self._stepping = False

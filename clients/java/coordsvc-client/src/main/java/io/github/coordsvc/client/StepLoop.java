@@ -1,6 +1,7 @@
 package io.github.coordsvc.client;
 
 import java.time.Duration;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 
 /** The steps of one share: when each runs, and what its result changes. */
@@ -31,6 +32,9 @@ final class StepLoop {
 
   /** When a success was last put into the outbox. */
   private double toldAt = Time.LONG_AGO;
+
+  /** The setting by which a stop has interrupted the running step, or null. */
+  private volatile String cancelledBy;
 
   StepLoop(Step step, Share share, Slots slots) {
     this.step = step;
@@ -131,9 +135,15 @@ final class StepLoop {
       return;
     }
     if (passed) {
-      Background.warn(subject() + " was cut by " + deadline.setting() + ", and will be repeated");
+      cancelledBy = deadline.setting();
     }
-    results.noteStop(deadline.at(), passed ? deadline.setting() : "");
+    results.noteStop(deadline.at());
+    checkpoint.tell(Outbox.AT_ONCE);
+  }
+
+  private void reportCut() {
+    Background.warn(subject() + " was cut by " + cancelledBy + ", and will be repeated");
+    results.noteCut(cancelledBy);
     checkpoint.tell(Outbox.AT_ONCE);
   }
 
@@ -163,9 +173,15 @@ final class StepLoop {
     share.countReport();
     StepTimeout timeout = new StepTimeout(step.limit);
     share.timedOut = timeout.expired;
+    String before = checkpoint.text();
+    boolean hasResult = false; // a step that ignores the interrupt may still return a checkpoint
     try {
       step.once(share);
+      hasResult = !Objects.equals(checkpoint.text(), before);
     } finally {
+      if (cancelledBy != null && !hasResult) {
+        reportCut();
+      }
       share.timedOut = new CompletableFuture<>();
       timeout.end();
     }

@@ -136,9 +136,12 @@ final class StepRecord {
     errorAt = Time.now();
   }
 
-  synchronized void noteStop(double deadline, String cutBySetting) {
+  synchronized void noteStop(double deadline) {
     stopBy = deadline;
-    cutBy = cutBySetting;
+  }
+
+  synchronized void noteCut(String setting) {
+    cutBy = setting;
   }
 
   synchronized Map<String, Object> report() {
