@@ -3,7 +3,12 @@
 //	err := client.Run(ctx, client.Options{Servers: []string{"http://127.0.0.1:8080"}, Group: "orders"},
 //		map[string]client.Handler{"invoices-{0..15}": consumeInvoices, "stock": consumeStock})
 //
-// With Start, the worker decides:
+// With Watch, the program decides, and Job reports one run of a scheduled job:
+//
+//	err := client.Watch(ctx, options, consume)
+//	err := client.Job(ctx, options, "backup", 25*time.Hour, backUp)
+//
+// Start is for elections, and for a program that owns its lifecycle:
 //
 //	worker, err := client.Start(ctx, client.Options{
 //		Servers: []string{"http://127.0.0.1:8080"}, Group: "orders", InstanceID: "worker-1",

@@ -78,7 +78,7 @@ type Options struct {
 	JoinLater bool
 	// Transient is for a short-lived process. Unless it fails, the service emits no events for it, and forgets it.
 	Transient bool
-	// NextRunWithin makes the worker one run of a job, whose next run must begin within this time. Its subscriptions
+	// NextRunWithin makes the worker one run of a Job, whose next run must begin within this time. Its subscriptions
 	// are idle until then, unless it leaves with HealthFailure. Its last message is retried for two minutes, or for a
 	// quarter of this time if that is less.
 	NextRunWithin time.Duration
@@ -102,7 +102,7 @@ type Options struct {
 	// FarewellTimeout is for how long the last message is tried once the work has ended. By default that is until 8 s
 	// after the drain began, and at least 1 s; or DefaultFarewellTimeout, if the work has ended without a drain.
 	FarewellTimeout time.Duration
-	// Logger receives failures; nil discards them.
+	// Logger receives failures, and defaults to slog's default.
 	Logger *slog.Logger
 
 	// OnDrain must stop the work. Its context ends with the drain window, and heartbeats continue until it returns. If
@@ -199,7 +199,7 @@ func (o Options) withDefaults() (Options, error) {
 	o.RequestTimeout = orDefault(o.RequestTimeout, DefaultRequestTimeout)
 	o.DrainTimeout = orDefault(o.DrainTimeout, DefaultDrainTimeout)
 	if o.Logger == nil {
-		o.Logger = slog.New(slog.DiscardHandler)
+		o.Logger = slog.Default() //nolint:forbidigo // a worker that coordsvc does not know must say why
 	}
 	o.Servers = append([]string(nil), o.Servers...)
 	for i := range o.Servers {

@@ -2,7 +2,6 @@ package client
 
 import (
 	"context"
-	"log/slog"
 	"math"
 	"time"
 
@@ -167,16 +166,13 @@ func (s *Share) Load(load float64) {
 // The keys of handlers are names, ranges such as "invoices-{0..15}", or open ranges such as "tenant-{..}": see Members.
 // Start the program as often as you like: each name has one owner at a time.
 //
-// InstanceID defaults to DefaultInstanceID, Logger to slog's default. Run returns an error only for
-// wrong options, and if the service refuses the first heartbeat.
+// InstanceID defaults to DefaultInstanceID. Run returns an error only for wrong options, and if the service refuses the
+// first heartbeat.
 func Run(ctx context.Context, o Options, handlers map[string]Handler) error {
 	o.Handlers = handlers
 	o.InstanceID = orDefault(o.InstanceID, DefaultInstanceID())
 	if o.Handlers == nil {
 		o.Handlers = map[string]Handler{} // so that Start returns the error for a missing handler
-	}
-	if o.Logger == nil {
-		o.Logger = slog.Default() //nolint:forbidigo // a worker that gets no work must say why
 	}
 	w, err := Start(ctx, o)
 	if err != nil {

@@ -14,7 +14,7 @@ def test_the_examples_of_the_readme_run_and_end_in_silence(python, tmp_path, mon
     assert len(programs) >= 4
     for block, program in programs.items():
         program.expect("working on")
-        if "Elector" not in block:
+        if "Elector" not in block and "coordsvc.job" not in block:
             program.signal(signal.SIGTERM)
         assert program.wait() == 0
         assert all(line.startswith("working on") for line in program.lines), program.lines

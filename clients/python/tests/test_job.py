@@ -1,3 +1,5 @@
+import asyncio
+import signal
 import threading
 
 import pytest
@@ -23,6 +25,56 @@ def condition(service):
 def test_job_succeeds_only_if_its_block_does(service, python, work, result):
     python(f"import coordsvc\nwith coordsvc.job('backup', next_run_within=3600): {work}").wait()
     assert result in condition(service)
+
+
+def last_run(service):
+    return service.call("/v1/groups/default/subscriptions/backup")["job"]["runs"][0]
+
+
+@pytest.mark.parametrize(
+    ("before", "inside", "exit_code"),
+    [
+        ("pass", "pass", -signal.SIGTERM),
+        ("handle(lambda *_: sys.exit(0))", "pass", 0),
+        ("pass", "handle(lambda *_: sys.exit(0))", 0),
+        ("pass", "handle(lambda *_: None)", 0),
+    ],
+)
+def test_job_is_interrupted_by_sigterm_which_keeps_its_effect(service, python, before, inside, exit_code):
+    program = python(f"""
+        import signal, sys, coordsvc
+        handle = lambda handler: signal.signal(signal.SIGTERM, handler)
+        {before}
+        with coordsvc.job("backup", next_run_within=3600):
+            {inside}
+            signal.raise_signal(signal.SIGTERM)
+    """)
+    assert program.wait() == exit_code
+    assert last_run(service)["result"] == "interrupted"
+
+
+def test_job_is_not_interrupted_by_the_signal_of_a_forked_child(service, python):
+    python("""
+        import os, signal, warnings, coordsvc
+        warnings.filterwarnings("ignore", ".*fork")
+        with coordsvc.job("backup", next_run_within=3600):
+            signal.signal(signal.SIGTERM, lambda *_: os._exit(0))
+            if not (child := os.fork()):
+                signal.raise_signal(signal.SIGTERM)
+            os.waitpid(child, 0)
+    """).wait()
+    assert last_run(service)["result"] == "succeeded"
+
+
+def test_job_awaits_the_coroutine_function_that_it_decorates(service):
+    @coordsvc.job("backup", next_run_within=3600, url=service.url)
+    async def back_up():
+        await asyncio.sleep(0)
+        raise OSError("disk\nfull")
+
+    with pytest.raises(OSError, match="full"):
+        asyncio.run(back_up())
+    assert last_run(service)["stderr"].startswith("OSError: disk full (test_job.py:")
 
 
 def test_job_repeats_its_result_through_an_outage(service, network):

@@ -43,6 +43,18 @@ def test_worker_reports_the_end_of_the_interpreter(service, python, ending, inte
     assert intent != "graceful" or program.lines == []
 
 
+def test_watch_cancels_a_coroutine_in_the_drain(service, python):
+    program = python("""
+        import asyncio, coordsvc
+        async def consume(worker):
+            worker.drain()
+            await asyncio.sleep(600)
+        coordsvc.watch(consume, "s", instance_id="a")
+    """)
+    assert program.wait() == 0
+    assert service.peer("a")["shutdown"]["intent"] == "graceful"
+
+
 def test_worker_a_forked_child_says_nothing_in_its_parents_name(service, python):
     python("""
         import os, time, warnings, coordsvc

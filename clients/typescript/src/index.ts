@@ -10,4 +10,5 @@ export type { Options } from "./service.js";
 export { type Handler, Share, type StepShare, type Stop } from "./share.js";
 export { step, type StepInput, type StepOptions, type StepResult, tryStep } from "./step.js";
 export { type Delivery, verify } from "./verify.js";
+export { watch, type WatchOptions } from "./watch.js";
 export { Worker, type WorkerOptions } from "./worker.js";

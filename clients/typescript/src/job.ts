@@ -1,5 +1,13 @@
-import type { MemberOptions } from "./member.js";
-import { Reporting } from "./worker.js";
+import { once } from "node:events";
+import { existsSync } from "node:fs";
+import { setImmediate } from "node:timers/promises";
+import { fileURLToPath } from "node:url";
+import { getCallSites } from "node:util";
+import { MessageChannel, Worker as Thread } from "node:worker_threads";
+import { type Notice, type Order, reportRun, type RunData } from "./job-reports.js";
+import { BRIEF_OUTAGE, identify, JOB_FAREWELL, type MemberOptions } from "./member.js";
+import { describeFailure, type Failure } from "./reason.js";
+import { Service } from "./service.js";
 
 export interface JobOptions extends Omit<MemberOptions, "drain"> {
   /** Seconds within which the next run must begin, up to 40 days. */
@@ -7,33 +15,92 @@ export interface JobOptions extends Omit<MemberOptions, "drain"> {
 }
 
 const LONGEST_PERIOD = 40 * 86_400;
-/** The longest that the result of a very short run waits, so that it does not overtake its first heartbeat. */
-const FIRST_HEARTBEAT_MS = 1000;
+const SIGNALS = ["SIGTERM", "SIGINT"] as const;
 
 /**
- * Calls `work`, and reports that as one run of a job. The run fails if `work` throws or rejects. It starts at once,
- * whatever the service does. In an outage, its end waits for two minutes, or for a quarter of `nextRunWithin`.
+ * Calls `work`, and reports that as one run of a job. The run fails if `work` throws or rejects. SIGTERM, SIGINT and an
+ * operator's drain interrupt it, and the signal then takes its usual effect. The work may block the event loop.
+ *
+ * It starts at once, whatever the service does. In an outage, its end waits for two minutes, or for a quarter of
+ * `nextRunWithin`.
  */
 export async function job<T>(name: string, options: JobOptions, work: () => T | Promise<T>): Promise<T> {
   if (!(options.nextRunWithin > 0 && options.nextRunWithin <= LONGEST_PERIOD))
     throw new RangeError(`nextRunWithin is ${options.nextRunWithin}; give seconds, up to 40 days`);
   if (!name.trim()) throw new RangeError("the job has no name");
-  const run = new Reporting({ ...options, serves: name });
-  run.nextRunWithin = options.nextRunWithin;
-  run.awaited = false; // the job runs even if its reports are refused
-  const first = Promise.withResolvers<void>();
-  run.onFirst = first.resolve;
-  const left = run.start();
-  let failed = true;
+  const run = new Run(name, options);
+  const exiting = (code: number): void => run.endBlocking(code ? { exit_code: code } : undefined, JOB_FAREWELL);
+  const signalled = (signal: NodeJS.Signals): void => {
+    run.order({ type: "interrupt" });
+    if (process.listenerCount(signal) > 0) return;
+    run.endBlocking(undefined, BRIEF_OUTAGE);
+    process.kill(process.pid, signal);
+  };
+  process.once("exit", exiting);
+  // Other listeners may count those that are left, to decide whether the process must end.
+  SIGNALS.forEach((signal) => process.prependOnceListener(signal, signalled));
+  let failure;
   try {
-    const result = await work();
-    failed = false;
-    return result;
+    return await work();
+  } catch (error) {
+    failure = describeFailure(error);
+    throw error;
   } finally {
-    const patience = setTimeout(first.resolve, FIRST_HEARTBEAT_MS);
-    await first.promise;
-    clearTimeout(patience);
-    run.finish(failed);
-    await left;
+    await setImmediate().then(setImmediate); // a signal may have arrived while the work blocked the loop
+    await run.end(failure);
+    SIGNALS.forEach((signal) => process.off(signal, signalled));
+    process.off("exit", exiting);
   }
+}
+
+/** The reports of one run. They have their own thread, so that they go on while the work blocks this one. */
+class Run {
+  readonly #channel = new MessageChannel();
+  readonly #closed = once(this.#channel.port1, "close");
+  readonly #ended = new Int32Array(new SharedArrayBuffer(4));
+  readonly #hasThread: boolean;
+
+  constructor(name: string, options: JobOptions) {
+    const service = new Service(options);
+    const { group, url, token, tokenFile, caFile, labels, nextRunWithin } = options;
+    const { port1, port2: port } = this.#channel;
+    const data: RunData = {
+      options: { group, url, token, tokenFile, caFile, labels: { ...labels }, nextRunWithin, serves: name },
+      identity: identify(service, options),
+      port,
+      ended: this.#ended,
+    };
+    port1.on("message", (notice: Notice) =>
+      notice.type === "drain" ? process.kill(process.pid, "SIGTERM") : service.logger.warn(notice.message),
+    );
+    const file = fileOfReports();
+    this.#hasThread = existsSync(file); // a bundler leaves it behind
+    if (!this.#hasThread) {
+      void reportRun(data);
+      return;
+    }
+    const thread = new Thread(file, { workerData: { coordsvcRun: data }, transferList: [port], execArgv: [] });
+    thread.on("error", (error) => service.logger.warn("the run cannot be reported", error));
+  }
+
+  order(order: Order): void {
+    this.#channel.port1.postMessage(order);
+  }
+
+  async end(failure: Failure | undefined): Promise<void> {
+    this.order({ type: "end", failure });
+    await this.#closed;
+  }
+
+  /** For a process that is about to end. */
+  endBlocking(failure: Failure | undefined, seconds: number): void {
+    this.order({ type: "end", failure });
+    if (this.#hasThread) Atomics.wait(this.#ended, 0, 0, (seconds + 1) * 1000);
+  }
+}
+
+/** This module is also compiled to CommonJS, which has no import.meta. */
+function fileOfReports(): string {
+  const own = getCallSites(1, { sourceMap: false })[0]?.scriptName ?? "";
+  return (own.startsWith("file:") ? fileURLToPath(own) : own).replace(/[^/\\]*$/, "job-reports.js");
 }

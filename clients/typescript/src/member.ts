@@ -54,6 +54,7 @@ export interface Reply extends Receipts {
   etag?: string;
   outcome: string;
   directives: { type: string }[];
+  awaits_replacement?: boolean;
   lost?: { subscription: string; holder: string }[];
   serve?: Grant[];
   prepare?: Omit<Grant, "fencing_token">[];
@@ -67,9 +68,9 @@ export interface Reply extends Receipts {
 const SPACING = 0.02;
 /** The last notification is tried for FAREWELL, and until BRIEF_OUTAGE after a drain began: `docker stop` waits 10 s. */
 const FAREWELL = 1;
-const BRIEF_OUTAGE = 8;
+export const BRIEF_OUTAGE = 8;
 /** A job tries for longer than a failover takes, because a run whose result is lost counts as failed. */
-const JOB_FAREWELL = 120;
+export const JOB_FAREWELL = 120;
 /** The least time that an answer may take beyond its hold. */
 const LEEWAY = 0.3;
 /** The default, for services that do not send theirs. */
@@ -98,6 +99,17 @@ function nextIncarnation(group: string): string {
   return `${thisProcess}-${n}`;
 }
 
+export interface Identity {
+  id: string;
+  isDefault: boolean;
+  incarnation: string;
+}
+
+/** Names a new worker. Each thread counts by itself, so call it on the one that starts the workers. */
+export function identify(service: Service, { instanceId }: Options): Identity {
+  return { id: instanceId || distinct(service), isDefault: !instanceId, incarnation: nextIncarnation(service.group) };
+}
+
 /** One process as the service sees it: heartbeats, the announcement of its drain, and its last notification. */
 export abstract class Member {
   /** Called when the first heartbeat was answered, or has failed twice. */
@@ -109,6 +121,9 @@ export abstract class Member {
   abrupt = false;
   /** Set for a run of a job. */
   nextRunWithin: number | undefined;
+  /** Whether the run was asked to stop, so that its process must end soon. */
+  interrupted = false;
+  protected metadata: object | undefined;
   protected readonly service: Service;
   protected readonly drain: number;
   protected timeout = 15;
@@ -130,14 +145,14 @@ export abstract class Member {
   #notice = { subscriptions: [] as string[], due: Infinity, open: false, giveUp: Infinity, overdue: false };
   #started = false;
 
-  constructor(options: MemberOptions) {
+  constructor(options: MemberOptions, identity?: Identity) {
     this.drain = options.drain ?? 30;
     if (!(this.drain >= 0 && this.drain <= 86_400))
       throw new RangeError(`drain is ${this.drain}; give 0 to 86400 seconds`);
     this.service = new Service(options);
-    const id = options.instanceId || distinct(this.service);
-    this.#defaultId = options.instanceId ? undefined : id;
-    this.#who = { group: this.service.group, instance_id: id, incarnation: nextIncarnation(this.service.group) };
+    const { id, isDefault, incarnation } = identity ?? identify(this.service, options);
+    this.#defaultId = isDefault ? id : undefined;
+    this.#who = { group: this.service.group, instance_id: id, incarnation };
     this.#labels = { ...options.labels };
     this.#lifeline = new Lifeline(this.service);
     this.#ended.signal.addEventListener("abort", () => this.#lifeline.close());
@@ -318,7 +333,8 @@ export abstract class Member {
       const expected = Number.isFinite(this.answeredAt) && !this.abrupt;
       notice.giveUp = Math.max(now + FAREWELL, expected ? this.leavingSince + BRIEF_OUTAGE : now);
       // A scheduler may start no run of a job until this one has exited.
-      notice.giveUp = Math.max(notice.giveUp, now + Math.min(JOB_FAREWELL, (this.nextRunWithin ?? 0) / 4));
+      const patience = this.interrupted ? 0 : Math.min(JOB_FAREWELL, (this.nextRunWithin ?? 0) / 4);
+      notice.giveUp = Math.max(notice.giveUp, now + patience);
       notice.due = 0;
       if (!this.vacated())
         this.service.logger.warn("the last checkpoints were not stored; the next owners repeat some work");
@@ -344,7 +360,11 @@ export abstract class Member {
         stopped_seconds_ago: clock() - this.leavingSince,
       };
       void this.service
-        .call("/v1/shutdowns", { ...this.#who, ...body, ...run }, { timeout, signal: this.#ended.signal })
+        .call(
+          "/v1/shutdowns",
+          { ...this.#who, ...body, ...run, metadata: this.metadata },
+          { timeout, signal: this.#ended.signal },
+        )
         .then(
           () => finished && this.#ended.abort(),
           (error: Error) => {

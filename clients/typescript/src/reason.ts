@@ -3,7 +3,23 @@ const MAX_REASON = 200;
 /** What the service is told about a handler's error: the type, the message and the place. Only the message is shortened. */
 export function reasonOf(error: unknown): string {
   const place = error instanceof Error ? placeOf(error) : "";
-  return cut(String(error), MAX_REASON - Buffer.byteLength(place)) + place;
+  return cut(withoutArguments(error), MAX_REASON - Buffer.byteLength(place)) + place;
+}
+
+/** The metadata of a program's last notification, if it has not ended in order. */
+export type Failure = { stderr?: string; exit_code?: number; interrupted?: true };
+
+export const describeFailure = (error: unknown): Failure => ({ stderr: reasonOf(error).replace(/\s+/g, " ") });
+
+/**
+ * The error of `exec` or `execSync` has the command, whose arguments may have a password in a form that the service
+ * cannot recognise. A shell's line may begin with variables.
+ */
+function withoutArguments(error: unknown): string {
+  const [, start, program] = /^(Error: Command failed: )(\S*)/.exec(String(error)) ?? [];
+  if (!start || program === undefined) return String(error);
+  const stderr = String((error as { stderr?: unknown }).stderr ?? "").trim();
+  return start + (program.includes("=") ? "sh" : program) + (stderr && `: ${stderr}`);
 }
 
 /** Prefers the innermost frame that is in no library. */

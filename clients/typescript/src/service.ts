@@ -141,6 +141,14 @@ export class Service {
     return answer as T;
   }
 
+  /** Whether any replica runs, with or without a leader. */
+  async isAlive(): Promise<boolean> {
+    const asked = this.#replicas.map((replica) =>
+      this.#request(`${replica}/livez`, undefined, { hold: 0, timeout: 1 }),
+    );
+    return (await Promise.allSettled(asked)).some((answer) => answer.status === "fulfilled" && answer.value[0] === 200);
+  }
+
   /** The replica that has answered last. */
   get answering(): string | undefined {
     return this.#replicas[0];

@@ -1,4 +1,10 @@
-import { listOf, Member, type MemberOptions, type Reply } from "./member.js";
+import { setTimeout as sleep } from "node:timers/promises";
+import { type Identity, listOf, Member, type MemberOptions, type Reply } from "./member.js";
+import type { Failure } from "./reason.js";
+import { clock } from "./service.js";
+
+/** How long a start waits for replicas that run, but have no leader. */
+const LEADER_WITHIN = 10;
 
 export interface WorkerOptions extends MemberOptions {
   /** What the program serves. */
@@ -13,9 +19,13 @@ export class Reporting extends Member {
   #finished = false;
   readonly draining = new AbortController();
   #lost = new Set<string>();
+  #mayHaveReplacement = true;
 
-  constructor(private readonly options: WorkerOptions) {
-    super(options);
+  constructor(
+    private readonly options: WorkerOptions,
+    identity?: Identity,
+  ) {
+    super(options, identity);
     this.serves = listOf(options.serves ?? []);
   }
 
@@ -24,11 +34,29 @@ export class Reporting extends Member {
     this.draining.abort();
   }
 
-  finish(failed: boolean): void {
+  finish(failure: Failure | undefined): void {
     this.abrupt ||= !this.draining.signal.aborted;
     this.leave();
     this.#finished = true;
-    if (failed) this.intent = "health_failure";
+    if (failure) [this.intent, this.metadata] = ["health_failure", failure];
+  }
+
+  /** An outage of the service must not keep the work from starting, so each wait has an end. */
+  async awaitReplacements(): Promise<void> {
+    const { logger } = this.service;
+    const lacksLeader = !Number.isFinite(this.answeredAt) && (await this.service.isAlive());
+    let giveUp = clock() + (lacksLeader ? LEADER_WITHIN : 0);
+    let logged = false;
+    while (this.#mayHaveReplacement && !this.draining.signal.aborted) {
+      if (Number.isFinite(this.answeredAt)) {
+        giveUp = this.answeredAt + this.timeout + this.drain;
+        if (!logged) logger.warn("waiting for a replacement to hand the work back");
+        logged = true;
+      }
+      if (clock() >= giveUp)
+        return logger.warn("starting without a response from coordsvc; a replacement may still run the same work");
+      await sleep(50);
+    }
   }
 
   protected describe() {
@@ -36,7 +64,8 @@ export class Reporting extends Member {
     return { subscriptions: this.serves, pending: this.draining.signal.aborted ? this.serves : [], ...counted };
   }
 
-  protected apply({ lost = [] }: Reply): void {
+  protected apply({ lost = [], awaits_replacement = false }: Reply): void {
+    this.#mayHaveReplacement = awaits_replacement;
     for (const { subscription, holder } of lost.filter((loss) => !this.#lost.has(loss.subscription))) {
       this.service.logger.warn(`${holder} has taken ${subscription} over; stop serving it`);
       setImmediate(() => this.options.onLost?.(subscription)); // after Worker.start has returned
@@ -49,7 +78,10 @@ export class Reporting extends Member {
   }
 }
 
-/** Reports a program that chooses its work itself. It handles no signals, and keeps the process alive until `close`. */
+/**
+ * Reports a program that chooses its work itself. `watch` passes one to its work, and suits most programs. One from
+ * `start` handles no signals, and keeps the process alive until `close`.
+ */
 export class Worker {
   readonly #member: Reporting;
   readonly #left: Promise<void>;
@@ -62,9 +94,24 @@ export class Worker {
   /** Begins the heartbeats, and waits for the first. Rejects with Refused, but goes on if the service is unavailable. */
   static async start(options: WorkerOptions = {}): Promise<Worker> {
     const worker = new Worker(options);
-    await Promise.race([worker.#left, new Promise<void>((resolve) => (worker.#member.onFirst = resolve))]);
-    worker.#member.awaited = false;
+    await worker.awaitFirstHeartbeat();
     return worker;
+  }
+
+  /** @internal */
+  static begin(options: WorkerOptions): Worker {
+    return new Worker(options);
+  }
+
+  /** @internal */
+  async awaitFirstHeartbeat(): Promise<void> {
+    await Promise.race([this.#left, new Promise<void>((resolve) => (this.#member.onFirst = resolve))]);
+    this.#member.awaited = false;
+  }
+
+  /** @internal */
+  awaitReplacements(): Promise<void> {
+    return this.#member.awaitReplacements();
   }
 
   /** What the program serves. Assign to it, and a heartbeat reports it at once. */
@@ -94,7 +141,12 @@ export class Worker {
 
   /** Reports that the work has stopped, or has failed. In an outage it waits for a second, or until 8 s after `drain`. */
   async close({ failed = false } = {}): Promise<void> {
-    this.#member.finish(failed);
+    await this.finish(failed ? {} : undefined);
+  }
+
+  /** @internal */
+  async finish(failure: Failure | undefined): Promise<void> {
+    this.#member.finish(failure);
     await this.#left;
   }
 }

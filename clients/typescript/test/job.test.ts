@@ -1,7 +1,11 @@
 import assert from "node:assert/strict";
+import { execSync } from "node:child_process";
 import { describe, test } from "node:test";
 import { job } from "../src/index.js";
-import { eventually, recorder, serve } from "./rig.js";
+import { eventually, recorder, serve, start } from "./rig.js";
+
+const lastRun = async (service: Awaited<ReturnType<typeof serve>>) =>
+  (await service.call("/v1/groups/default/subscriptions/backup")).job.runs[0];
 
 describe("job", () => {
   test("succeeds only if its work does, and passes the outcome on", async (t) => {
@@ -16,6 +20,26 @@ describe("job", () => {
     assert.equal(await job("backup", options, () => 7), 7);
     assert.match(await condition(), /idle/);
   });
+
+  test("names a failed command without its arguments", async (t) => {
+    const service = await serve(t);
+    const options = { url: service.url, nextRunWithin: 3600 };
+    await assert.rejects(job("backup", options, () => execSync("false -psecret\nfalse -psecret")));
+    assert.match((await lastRun(service)).stderr, /^Error: Command failed: false \(job.test.js:\d+\)$/);
+  });
+
+  for (const [work, result] of [
+    ["process.exit(0)", "succeeded"],
+    ["process.exit(3)", "failed"],
+    ["process.on('SIGTERM', () => process.exit(0)), process.kill(process.pid), new Promise(() => {})", "interrupted"],
+  ]) {
+    test(`has ${result} in CommonJS after ${work}`, async (t) => {
+      const service = await serve(t);
+      const script = `require("./built/commonjs").job("backup", { nextRunWithin: 3600 }, () => (${work}))`;
+      await start(t, process.execPath, ["-e", script], { COORDSVC_SERVER: service.url }).ended;
+      assert.equal((await lastRun(service)).result, result);
+    });
+  }
 
   test("repeats its result through an outage", async (t) => {
     const service = await serve(t);

@@ -227,10 +227,10 @@ test("the examples of the README run and end in silence", async (t) => {
   const blocks = [...readFileSync(join(root, "README.md"), "utf8").matchAll(/```js\n(.*?)```/gs)].map(
     (found) => found[1] ?? "",
   );
-  assert.equal(blocks.length, 4);
+  assert.equal(blocks.length, 5);
   for (const [block, program] of blocks.map((each) => [each, service.node(each)] as const)) {
     await program.expect(/working on/);
-    if (!block.includes("Elector")) program.child.kill("SIGTERM");
+    if (!/Elector|job\(/.test(block)) program.child.kill("SIGTERM");
     assert.deepEqual([await program.ended, program.lines.filter((line) => !line.startsWith("working on"))], [0, []]);
   }
 });

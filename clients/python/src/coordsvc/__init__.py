@@ -8,7 +8,7 @@
 `run` and `serve` let the service place the work. `lifespan` and `gunicorn` do so inside a web server.
 `add`, `remove` and `sync` change its names at run time.
 `watch_owners` and `shard_of` find the owner of a key.
-`Worker` reports work that the program chose itself, and `job` one run of a scheduled job.
+`watch` reports work that the program chose itself, and `job` one run of a scheduled job.
 `Elector` elects one leader. `webhooks.verify` checks a delivery,
 and `coordsvc.eventsource` runs projections of eventsource-py.
 """
@@ -24,6 +24,7 @@ from ._run import run, serve
 from ._share import Share
 from ._step import StepResult, step, try_step
 from ._stop import Stop
+from ._watch import watch
 from ._worker import Worker
 
 __all__ = [
@@ -50,6 +51,7 @@ __all__ = [
     "step",
     "sync",
     "try_step",
+    "watch",
     "watch_owners",
     "webhooks",
 ]

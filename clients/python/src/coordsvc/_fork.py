@@ -10,8 +10,10 @@ import threading
 from collections.abc import Callable
 from types import FrameType
 
-# The handlers that `run` has installed. The user may have replaced one since.
+# The handlers that we have installed. The user may have replaced one since.
 handlers: dict[signal.Signals, Callable[[int, FrameType | None], None]] = {}
+# The pipes in which jobs record their signals. A child's signals are none of theirs.
+wakeup_fds: set[int] = set()
 
 
 class _Forking(threading.local):
@@ -36,7 +38,14 @@ def _unblock() -> None:
         signal.pthread_sigmask(signal.SIG_UNBLOCK, blocked)
 
 
+def stop_wakeups(ours: set[int]) -> None:
+    """An event loop may have taken the wakeups over, and keeps them."""
+    if ours and (current := signal.set_wakeup_fd(-1)) not in ours:
+        signal.set_wakeup_fd(current)
+
+
 def _reset() -> None:
+    stop_wakeups(wakeup_fds)
     for number in _ours():
         signal.signal(number, signal.SIG_DFL)
     _unblock()

@@ -21,6 +21,15 @@ def reason_of(error: BaseException) -> str:
     return _cut(text, MAX_REASON - len(end.encode())) + end
 
 
+def describe_failure(error: BaseException | None) -> dict[str, object] | None:
+    """Returns the metadata of a program's last notification, or None if it has ended in order."""
+    if error is None or (isinstance(error, SystemExit) and not error.code):
+        return None
+    if isinstance(error, SystemExit) and isinstance(error.code, int):
+        return {"exit_code": error.code}
+    return {"stderr": " ".join(reason_of(error).split())}
+
+
 def _without_arguments(error: BaseException) -> BaseException:
     """A command's arguments may have a password in a form that the service cannot recognise."""
     if not isinstance(error, subprocess.CalledProcessError | subprocess.TimeoutExpired):

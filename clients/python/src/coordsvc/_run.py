@@ -1,16 +1,14 @@
 import asyncio
 import contextlib
-import os
 import signal
 import threading
-from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from signal import SIGINT, SIGTERM
-from types import FrameType
 
-from . import _fork
 from ._offers import Offers, Work
 from ._placed import Placed, Settings
 from ._service import Service
+from ._signals import handling
 from ._threads import in_thread, outlast_cancellation
 
 
@@ -49,7 +47,8 @@ def run(
     labels: shown on the dashboard. Set "version" to something that changes with each rollout.
     capacity: the most subscriptions that this process takes. The service's --max-subscriptions limits it.
     drain: seconds from the signal until the work should have stopped. While the other processes have no room, the
-        work goes on for half of them, or until a second signal. With 30 or less, handlers get at most 7 seconds.
+        work goes on for half of them, or until a second signal. With 30 or less, handlers get at most 7 seconds,
+        unless `grace` is longer.
     token: the bearer token. Default: COORDSVC_TOKEN.
     token_file: a file with the token. It is read for each request, so it may be replaced.
     ca_file: PEM certificates for https. Default: COORDSVC_TLS_CA_FILE, else the system's.
@@ -124,7 +123,7 @@ async def serve(
     def leave() -> None:
         worker.post(lambda: worker.leave() if worker.leaving_since is None else worker.stop_all())
 
-    with _handling(signals, worker, leave):
+    with handling(signals, service, leave, at_most=2):
         left = asyncio.wrap_future(worker.start())
         if stop is not None:
             in_thread("stop", lambda: _await_stop(stop, left, worker))
@@ -140,29 +139,3 @@ def _await_stop(stop: threading.Event, left: asyncio.Future[None], worker: Place
         if stop.wait(0.5):
             worker.post(worker.leave)
             return
-
-
-@contextlib.contextmanager
-def _handling(signals: Sequence[signal.Signals], worker: Placed, leave: Callable[[], None]) -> Iterator[None]:
-    """The first signal drains, the second stops the handlers at once, and the third ends the process."""
-    if signals and threading.current_thread() is not threading.main_thread():
-        raise ValueError("only the main thread can handle signals; pass signals=()")
-    received = 0
-
-    def handle(number: int, _: FrameType | None) -> None:
-        nonlocal received
-        received += 1
-        if worker.service.forked or received > 2:
-            signal.signal(number, signal.SIG_DFL)
-            os.kill(os.getpid(), number)
-        else:
-            leave()
-
-    _fork.handlers.update(dict.fromkeys(signals, handle))
-    before = {number: signal.signal(number, handle) for number in signals}
-    try:
-        yield
-    finally:
-        for number, handler in before.items():
-            signal.signal(number, signal.SIG_DFL if handler is None else handler)
-            _fork.handlers.pop(number, None)

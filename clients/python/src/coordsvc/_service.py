@@ -208,6 +208,14 @@ class Service:
         replica.close_idle()  # the name may lead to another address by now
         raise Unreachable(f"{replica.url}: {outage}")
 
+    def is_alive(self) -> bool:
+        """Whether any replica runs, with or without a leader."""
+        for replica in self._replicas:
+            with contextlib.suppress(OSError, ValueError, http.client.HTTPException):
+                if replica.request("GET", "/livez", None, self.headers(), 0, timeout=1)[0] == 200:
+                    return True
+        return False
+
     @property
     def farewell_timeout(self) -> float:
         """How long one replica has for a last message. If one hangs, time must be left for the next."""

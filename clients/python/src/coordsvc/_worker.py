@@ -1,5 +1,6 @@
 import atexit
 import concurrent.futures
+import math
 import sys
 import threading
 from collections.abc import Iterable, Mapping, Sequence
@@ -8,7 +9,12 @@ from typing import Self
 
 from ._member import Member, log
 from ._offers import list_of
+from ._reason import describe_failure
 from ._service import Json, Service
+from ._threads import clock
+
+# How long a start waits for replicas that run, but have no leader.
+LEADER_WITHIN = 10.0
 
 
 class Reporting(Member):
@@ -16,6 +22,8 @@ class Reporting(Member):
         super().__init__(service, group, instance_id, labels, drain)
         self.serves: list[str] = []
         self.lost: frozenset[str] = frozenset()
+        self.fixed: frozenset[str] = frozenset()  # the program cannot give these up one by one
+        self._may_have_replacement = True
         self.draining = threading.Event()
         self.messages: Json = {}
         self._finished = False
@@ -28,6 +36,24 @@ class Reporting(Member):
         for name in lost.keys() - self.lost:
             log.warning("%s has taken %s over; stop serving it", lost[name], name)
         self.lost = frozenset(lost)
+        self._may_have_replacement = bool(reply.get("awaits_replacement"))
+        if self.lost & self.fixed:
+            self.leave()
+
+    def await_replacements(self) -> None:
+        """An outage of the service must not keep the work from starting, so each wait has an end."""
+        lacks_leader = not math.isfinite(self.answered_at) and self.service.is_alive()
+        give_up = clock() + (LEADER_WITHIN if lacks_leader else 0)
+        logged = False
+        while self._may_have_replacement and not self.draining.wait(0.05):
+            if math.isfinite(self.answered_at) and self._may_have_replacement:
+                give_up = self.answered_at + self.timeout + self.drain_seconds
+                if not logged:
+                    log.warning("waiting for a replacement to hand the work back")
+                    logged = True
+            if clock() >= give_up and self._may_have_replacement:
+                log.warning("starting without a response from coordsvc; a replacement may still run the same work")
+                return
 
     def can_raise(self) -> bool:
         return not self.first_answer.done()
@@ -39,16 +65,18 @@ class Reporting(Member):
         super().leave(intent)
         self.draining.set()
 
-    def finish(self, failed: bool) -> None:
+    def finish(self, failure: Json | None) -> None:
         self.abrupt = self.leaving_since is None
         self.leave()
         self._finished = True
-        if failed:
-            self.intent = "health_failure"
+        if failure is not None:
+            self.intent, self.metadata = "health_failure", failure
 
 
 class Worker:
-    """Reports a program that chooses its work itself, such as from its configuration.
+    """Reports a program that chooses its work itself. `watch` passes one to its work, and suits most programs.
+
+    Create one yourself if your program or its framework owns the signals:
 
         with coordsvc.Worker(group="orders", serves=["invoices"]):
             main()
@@ -123,13 +151,17 @@ class Worker:
 
         In an outage it waits for a second, or until 8 s after `drain`.
         """
+        self._end({} if failed else None)
+
+    def _end(self, failure: Json | None) -> None:
         if self._left and not self._member.service.forked:
             atexit.unregister(self._at_exit)
-            self._member.post(lambda: self._member.finish(failed))
+            self._member.post(lambda: self._member.finish(failure))
             concurrent.futures.wait([self._left])
 
     def _at_exit(self) -> None:
-        self.close(failed=isinstance(getattr(sys, "last_value", None), Exception))
+        error = getattr(sys, "last_value", None)
+        self._end(describe_failure(error) if isinstance(error, Exception) else None)
 
     def __enter__(self) -> Self:
         return self.start()
@@ -137,4 +169,4 @@ class Worker:
     def __exit__(
         self, kind: type[BaseException] | None, error: BaseException | None, traceback: TracebackType | None
     ) -> None:
-        self.close(failed=isinstance(error, Exception) or (isinstance(error, SystemExit) and bool(error.code)))
+        self._end(describe_failure(error) if isinstance(error, Exception | SystemExit) else None)

@@ -72,7 +72,11 @@ final class Background {
               close.run();
             },
             "coordsvc-exit");
-    Runtime.getRuntime().addShutdownHook(hook);
+    try {
+      Runtime.getRuntime().addShutdownHook(hook);
+    } catch (IllegalStateException expected) {
+      return; // the JVM is ending already, as when another hook runs a job
+    }
     // While the JVM ends, this fails, which only the returned future shows.
     ended.whenComplete((result, failure) -> Runtime.getRuntime().removeShutdownHook(hook));
   }

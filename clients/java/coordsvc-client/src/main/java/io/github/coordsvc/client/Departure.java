@@ -2,6 +2,7 @@ package io.github.coordsvc.client;
 
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 
 /** Announces a drain, and sends the last notification once the work has stopped. */
 final class Departure {
@@ -17,10 +18,13 @@ final class Departure {
   /** The seconds of the drain. */
   final double length;
 
+  final CompletableFuture<Void> begun = new CompletableFuture<>();
+
   private final Member member;
   private final double began = Time.now();
   private volatile double since = Time.NEVER;
   private String intent;
+  private Map<String, Object> metadata = Map.of();
   private List<String> subscriptions;
   private double due = Time.NEVER;
 
@@ -42,6 +46,7 @@ final class Departure {
       this.intent = intent;
       subscriptions = member.work.serving();
       due = 0;
+      begun.complete(null);
     }
   }
 
@@ -51,8 +56,9 @@ final class Departure {
     begin("graceful");
   }
 
-  void blameFailure() {
+  void blameFailure(Map<String, Object> failure) {
     intent = "health_failure";
+    metadata = failure;
   }
 
   /** Any thread may call it. */
@@ -82,8 +88,10 @@ final class Departure {
     if (hasBegun() && !isFinished() && member.work.isIdle()) {
       boolean awaited = member.heartbeats.wereAnswered() && !abrupt;
       giveUpAt = Math.max(now + FAREWELL, awaited ? since + BRIEF_OUTAGE : now);
-      // A scheduler may start no run of a job until this one has exited.
-      giveUpAt = Math.max(giveUpAt, now + Math.min(JOB_FAREWELL, member.nextRunWithin / 4));
+      if (!metadata.equals(Job.INTERRUPTED)) {
+        // A scheduler may start no run of a job until this one has exited.
+        giveUpAt = Math.max(giveUpAt, now + Math.min(JOB_FAREWELL, member.nextRunWithin / 4));
+      }
       due = 0;
       if (!member.work.isVacated()) {
         Background.warn("the last checkpoints were not stored; the next owners repeat some work");
@@ -105,6 +113,9 @@ final class Departure {
     body.put("drain_timeout_seconds", finished ? 0 : Math.max(0, since + length - now));
     body.put("finished", finished);
     body.put("subscriptions", subscriptions);
+    if (!metadata.isEmpty()) {
+      body.put("metadata", metadata);
+    }
     if (finished && member.isJob()) {
       member.addPeriod(body);
       body.put("began_seconds_ago", Math.max(0, now - began));

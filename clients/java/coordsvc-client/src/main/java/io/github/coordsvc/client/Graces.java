@@ -24,6 +24,13 @@ record Graces(double grace, Departure departure, Outbox outbox) {
     return end.orEarlier(drainFrom(departure.since()));
   }
 
+  /** Returns how long watched work may go on in a drain before it is interrupted. */
+  static double ofWatchedWork(Departure departure) {
+    return departure.length > USUAL_DRAIN
+        ? departure.length - AFTER_LAST_STEP
+        : Math.min(departure.length, STOP_LIMIT);
+  }
+
   /** A leaving worker goes on serving until then, if no successor has room. */
   double awaitsSuccessorsUntil() {
     double half = departure.length / 2;

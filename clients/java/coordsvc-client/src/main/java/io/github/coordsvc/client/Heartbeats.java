@@ -20,6 +20,7 @@ final class Heartbeats {
   private volatile double answeredAt = Time.LONG_AGO;
 
   private volatile double timeout = 15;
+  private volatile boolean mayHaveReplacement = true;
   private double interval = 5;
   private double disconnectTimeout = 3;
 
@@ -51,6 +52,11 @@ final class Heartbeats {
 
   boolean wereAnswered() {
     return answeredAt != Time.LONG_AGO;
+  }
+
+  /** Is true until an answer says that no replacement runs this worker's subscriptions. */
+  boolean mayHaveReplacement() {
+    return mayHaveReplacement;
   }
 
   boolean areFailing() {
@@ -124,6 +130,7 @@ final class Heartbeats {
     refused = false;
     failingSince = Time.NEVER;
     failures = 0;
+    mayHaveReplacement = reply.is("awaits_replacement");
     answeredAt = sent;
     timeout = reply.number("heartbeat_timeout_seconds", timeout);
     interval =

@@ -2,9 +2,12 @@ package io.github.coordsvc.client;
 
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 
 /** Reports the runs of a job that a scheduler starts, such as cron. */
 public final class Job extends MemberBuilder<Job> {
+  static final Map<String, Object> INTERRUPTED = Map.of("interrupted", true);
+
   private static final Duration LONGEST_PERIOD = Duration.ofDays(40);
 
   private final String name;
@@ -42,18 +45,26 @@ public final class Job extends MemberBuilder<Job> {
   /**
    * Does the work in this thread, and reports that as one run. It starts at once, whatever the
    * service does. In an outage, its end waits for two minutes, or for a quarter of the job's time.
+   *
+   * <p>The run counts as interrupted if the JVM ends first, as after SIGTERM, or if an operator
+   * drains it, which interrupts this thread.
    */
   public <E extends Exception> void run(Run<E> work) throws E {
     Member member = newMember();
     member.nextRunWithin = Time.seconds(nextRunWithin);
     Reporter reporter = new Reporter(member, List.of(name), lost -> {});
+    WorkThread thread = new WorkThread();
+    member.departure.begun.thenRun(thread::interrupt);
     reporter.startRun();
-    boolean failed = true;
+    Background.closeAtExit(() -> reporter.endRun(INTERRUPTED), member.left);
+    Map<String, Object> failure = null;
     try {
       work.run();
-      failed = false;
+    } catch (Throwable thrown) {
+      failure = Reason.describeFailure(thrown);
+      throw thrown;
     } finally {
-      reporter.endRun(failed);
+      reporter.endRun(thread.end() ? INTERRUPTED : failure);
     }
   }
 }

@@ -3,6 +3,7 @@ package io.github.coordsvc.client;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.regex.Pattern;
 
 /** What the service is told about a handler's exception. */
@@ -20,6 +21,11 @@ final class Reason {
     String place = place(Arrays.asList(failure.getStackTrace()));
     int room = MAX_BYTES - place.getBytes(StandardCharsets.UTF_8).length;
     return cut(String.valueOf(failure), room) + place;
+  }
+
+  /** Returns the metadata for the last notification of a program that has failed. */
+  static Map<String, Object> describeFailure(Throwable failure) {
+    return Map.of("stderr", of(failure).replaceAll("\\s+", " "));
   }
 
   /** Prefers the innermost frame from the handler's own packages to one of a library. */

@@ -14,12 +14,24 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
 
 /**
- * Reports a program that chooses its work itself, so that the service notices what does not run. It
- * keeps the JVM alive until it is closed, and installs no shutdown hook.
+ * Reports a program that chooses its work itself, so that the service notices what does not run.
+ * {@link Builder#watch} passes one to its work, and suits most programs. One from {@link
+ * Builder#start} keeps the JVM alive until it is closed, and installs no shutdown hook.
  */
 public final class Reporter implements AutoCloseable {
   private final Member member;
   private final Reported work;
+
+  /**
+   * Work that the program has chosen itself.
+   *
+   * @param <E> what it throws
+   */
+  @FunctionalInterface
+  public interface Watched<E extends Exception> {
+    /** Does the work until {@link Reporter#isDraining} is true. If it throws, that is a crash. */
+    void run(Reporter reporter) throws E;
+  }
 
   Reporter(Member member, List<String> serves, Consumer<String> onLost) {
     this.member = member;
@@ -27,15 +39,19 @@ public final class Reporter implements AutoCloseable {
     work.serves = serves;
   }
 
+  void start() {
+    member.start(work);
+  }
+
   /** Begins the heartbeats of a job's run, which does not wait for them. */
   void startRun() {
     member.begin(work);
   }
 
-  void endRun(boolean failed) {
+  void endRun(Map<String, Object> failure) {
     // The result of a very short run must not overtake its first heartbeat.
     member.first.completeOnTimeout(null, 1, TimeUnit.SECONDS).join();
-    end(failed);
+    end(failure);
   }
 
   /** Returns the id under which the dashboard shows this program. */
@@ -96,9 +112,15 @@ public final class Reporter implements AutoCloseable {
     return member.departure.hasBegun();
   }
 
+  /** Waits, and returns whether the work may go on. A drain ends the wait at once. */
+  public boolean sleep(Duration wait) {
+    Time.awaitAny(Time.seconds(wait), member.departure.begun);
+    return !isDraining() && !Thread.currentThread().isInterrupted();
+  }
+
   /** Reports that the work has failed, and is like {@link #close} otherwise. */
   public void fail() {
-    end(true);
+    end(Map.of());
   }
 
   /**
@@ -107,15 +129,18 @@ public final class Reporter implements AutoCloseable {
    */
   @Override
   public void close() {
-    end(false);
+    end(null);
   }
 
-  /** Posts one task, because the loop would announce an orderly drain between two. */
-  private void end(boolean failed) {
+  /**
+   * Posts one task, because the loop would announce an orderly drain between two. failure is null
+   * if the work has ended in order.
+   */
+  void end(Map<String, Object> failure) {
     member.loop.post(() -> {
       member.departure.beginAtEnd();
-      if (failed) {
-        member.departure.blameFailure();
+      if (failure != null && !work.finished) {
+        member.departure.blameFailure(failure);
       }
       work.finished = true;
     });
@@ -190,7 +215,7 @@ public final class Reporter implements AutoCloseable {
   /** The settings of a reporter. */
   public static final class Builder extends MemberBuilder<Builder> {
     private List<String> serves = List.of();
-    private Consumer<String> onLost = name -> {};
+    private Consumer<String> onLost;
 
     Builder(Coordsvc settings) {
       super(settings);
@@ -223,9 +248,35 @@ public final class Reporter implements AutoCloseable {
      * @throws RefusedException if the service refuses that heartbeat
      */
     public Reporter start() {
-      Reporter reporter = new Reporter(newMember(), serves, onLost);
-      reporter.member.start(reporter.work);
+      Reporter reporter =
+          new Reporter(newMember(), serves, Objects.requireNonNullElse(onLost, name -> {}));
+      reporter.start();
       return reporter;
+    }
+
+    /**
+     * Does the work in this thread, and reports it until it has ended. It starts once no
+     * replacement runs what it {@link #serves}.
+     *
+     * <p>The work must return when {@link Reporter#isDraining} is true: after SIGTERM, when an
+     * operator drains the worker, or, without {@link #onLost}, when another process has taken one
+     * of those subscriptions over. If it still runs after 7 seconds, or near the end of a drain
+     * above 30 seconds, this thread is interrupted. Any other exception is reported as a crash, and
+     * thrown again.
+     *
+     * @throws RefusedException if the service refuses the first heartbeat
+     */
+    public <E extends Exception> void watch(Watched<E> work) throws E {
+      Member member = newMember();
+      List<String> fixed = serves;
+      Consumer<String> drainIfFixed =
+          name -> {
+            if (fixed.contains(name)) {
+              member.loop.post(() -> member.departure.begin("graceful"));
+            }
+          };
+      Consumer<String> lost = Objects.requireNonNullElse(onLost, drainIfFixed);
+      new Watch(new Reporter(member, serves, lost), member).run(work);
     }
   }
 }

@@ -94,6 +94,22 @@ final class Service {
     return replicas().size() > 1 ? 0.5 : Call.TIMEOUT;
   }
 
+  /** Returns whether any replica runs, with or without a leader. */
+  boolean isAlive() {
+    for (String replica : replicas()) {
+      try {
+        if (send(replica, Call.get("/livez").within(1)).statusCode() == 200) {
+          return true;
+        }
+      } catch (UnreachableException expected) {
+        // The next replica may run.
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+      }
+    }
+    return false;
+  }
+
   /** Throws RefusedException or UnreachableException. */
   Fields call(Call call) throws InterruptedException {
     List<UnreachableException> failures = new ArrayList<>();
