@@ -158,6 +158,8 @@ func (d *day) downtimeIn(p period, by reading) (sum time.Duration) {
 		case !isOfName || !p.contains(s.alarm.from):
 		case by.isLongest:
 			sum += s.length() + slack
+		case s.alarm.kind == model.EventSubscriptionStuck && d.Shared && s.length() < stuckAfter:
+			// The first worker's alarm has come, but the stop may have ended before the last worker's.
 		default:
 			sum += max(s.length()-slack, 0)
 		}
