@@ -49,6 +49,7 @@
     <dependency>
       <groupId>org.axonframework</groupId>
       <artifactId>axon-configuration</artifactId>
+      <!-- 4.13.2 needs an axon-disruptor of that version, which does not resolve. -->
       <version>4.13.0</version>
       <scope>test</scope>
     </dependency>
