@@ -6074,7 +6074,7 @@ components:
         began_at: {type: string, format: date-time}
         duration_seconds: {type: number, format: double, description: 'For a lost run, until its last heartbeat, and for an interrupted one, until its signal. It is 0 if it is unknown.'}
         exit_code: {type: integer, description: 'Absent if the run has reported none.'}
-        stderr: {type: string, description: 'The last lines of standard error, if the run was no success and has reported them.'}
+        stderr: {type: string, description: 'The work''s error or the last lines of standard error, if a bad run has reported them.'}
     Run:
       type: object
       description: |

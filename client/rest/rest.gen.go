@@ -1889,7 +1889,7 @@ type JobRun struct {
 	// Result `succeeded`, `failed`, `interrupted` or `lost`. More may be added.
 	Result string `json:"result"`
 
-	// Stderr The last lines of standard error, if the run was no success and has reported them.
+	// Stderr The work's error or the last lines of standard error, if a bad run has reported them.
 	Stderr *string `json:"stderr,omitempty"`
 
 	// Version The run's label `version`.

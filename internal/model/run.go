@@ -45,13 +45,18 @@ func JoinLines(stderr string) string {
 	return strings.ReplaceAll(strings.TrimSpace(stderr), "\n", " | ")
 }
 
-// DescribeLastLine returns a remark with the last of those lines, or "" if there is none.
-func DescribeLastLine(stderr string) string {
+// DescribeLastLine returns a remark with the last of those lines, or "" if there is none. A package has no exit code,
+// and reports its work's error instead.
+func DescribeLastLine(stderr string, exitCode *int) string {
 	stderr = strings.TrimSpace(stderr)
 	if stderr == "" {
 		return ""
 	}
-	return " (last line: " + TruncateDetail(stderr[strings.LastIndexByte(stderr, '\n')+1:]) + ")"
+	label := "last line"
+	if exitCode == nil {
+		label = "error"
+	}
+	return " (" + label + ": " + TruncateDetail(stderr[strings.LastIndexByte(stderr, '\n')+1:]) + ")"
 }
 
 // Process identifies one process of a worker. After a restart under the same id, the worker is a different owner.

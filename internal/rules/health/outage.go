@@ -102,9 +102,9 @@ func describeExit(s *state.State, group, id string, since time.Time) string {
 	switch said := drain.ExitReport(); {
 	case said.ExitCode != nil:
 		return fmt.Sprint("; ", shortName(id), " exited with code ", *said.ExitCode,
-			model.DescribeLastLine(said.Stderr))
+			model.DescribeLastLine(said.Stderr, said.ExitCode))
 	case said.Stderr != "":
-		return "; " + shortName(id) + " failed" + model.DescribeLastLine(said.Stderr)
+		return "; " + shortName(id) + " failed" + model.DescribeLastLine(said.Stderr, said.ExitCode)
 	}
 	return ""
 }

@@ -21,7 +21,7 @@ func DescribeJob(job *state.Job, now time.Time) string {
 		return "has been running on " + job.Runner + " for " + spelling.Age(now.Sub(job.StartedAt)) + ", and " + success
 	case len(failures) > 0:
 		last := &failures[len(failures)-1]
-		return describeBadRun(last, now) + ", and " + success + model.DescribeLastLine(last.Stderr)
+		return describeBadRun(last, now) + ", and " + success + model.DescribeLastLine(last.Stderr, last.ExitCode)
 	case job.Trouble != "":
 		return "has missed a run that was due " + spelling.Age(now.Sub(job.NextRunBy())) + " ago, and " + success
 	case job.IsRunning():
