@@ -47,7 +47,7 @@ func Watch(ctx context.Context, o Options, work func(ctx context.Context, w *Wor
 			return nil
 		}
 		err := work(working, r.Worker)
-		if working.Err() != nil && errors.Is(err, context.Canceled) {
+		if working.Err() != nil && (errors.Is(err, working.Err()) || errors.Is(err, context.Cause(working))) {
 			return nil
 		}
 		return err

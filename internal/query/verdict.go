@@ -75,7 +75,8 @@ func (rd *Reader) addGaps(v *state.State, group string, report *RolloutReport) {
 			report.LongestGap, report.LongestOverlap = record.LongestGap, record.LongestOverlap
 			report.Uncertain = record.Uncertain
 			if isUndone && record.Afterwards != nil { // the other figures are those of the deploy
-				report.LongestGap, report.LongestOverlap, report.Uncertain = record.Afterwards.LongestGap, 0, r.Uncertain
+				report.LongestGap, report.LongestOverlap = record.Afterwards.LongestGap, 0
+				report.Uncertain = r.Uncertain
 			}
 			return
 		}

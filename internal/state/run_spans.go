@@ -97,7 +97,8 @@ func (d *Draft) placedSpans(group, sub string) (spans []RunSpan) {
 			spans = append(spans, d.corrected(record, RunSpan{run.ReadyAt, run.EndedAt}))
 		}
 		if earlier := run.Series(); earlier.RanFor > 0 { // the history has only their sum
-			spans = append(spans, d.corrected(record, RunSpan{earlier.GrantedAt, earlier.GrantedAt.Add(earlier.RanFor)}))
+			from := earlier.GrantedAt
+			spans = append(spans, d.corrected(record, RunSpan{from, from.Add(earlier.RanFor)}))
 		}
 	}
 	for run := range d.Runs.Newest(group, sub) {

@@ -72,8 +72,8 @@ func (w *witness) look(f *fleet) {
 	w.lookedAt = now
 }
 
-// hasWorked reports whether a run counts as work. Nobody can tell yet for a retry that still runs. doubt is edge for the
-// reading with the longest stops, and otherwise its negative.
+// hasWorked reports whether a run counts as work. Nobody can tell yet for a retry that still runs. doubt is edge for
+// the reading with the longest stops, and otherwise its negative.
 func (w *witness) hasWorked(sub string, r *trueRun, doubt time.Duration) bool {
 	isUnderAlarm := slices.ContainsFunc(w.alarms[sub], func(a *heldAlarm) bool { return a.To.Equal(r.To) })
 	return !r.To.Equal(w.lookedAt) || doubt < 0 || !isUnderAlarm

@@ -66,6 +66,15 @@ def test_job_is_not_interrupted_by_the_signal_of_a_forked_child(service, python)
     assert last_run(service)["result"] == "succeeded"
 
 
+def test_jobs_that_overlap_leave_no_handler_behind(service):
+    first, second = (coordsvc.job(name, next_run_within=3600, url=service.url) for name in "ab")
+    before = signal.getsignal(signal.SIGTERM)
+    first.__enter__()
+    with second:
+        first.__exit__(None, None, None)
+    assert (signal.getsignal(signal.SIGTERM), signal.set_wakeup_fd(-1)) == (before, -1)
+
+
 def test_job_awaits_the_coroutine_function_that_it_decorates(service):
     @coordsvc.job("backup", next_run_within=3600, url=service.url)
     async def back_up():

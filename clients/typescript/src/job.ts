@@ -29,16 +29,8 @@ export async function job<T>(name: string, options: JobOptions, work: () => T | 
     throw new RangeError(`nextRunWithin is ${options.nextRunWithin}; give seconds, up to 40 days`);
   if (!name.trim()) throw new RangeError("the job has no name");
   const run = new Run(name, options);
-  const exiting = (code: number): void => run.endBlocking(code ? { exit_code: code } : undefined, JOB_FAREWELL);
-  const signalled = (signal: NodeJS.Signals): void => {
-    run.order({ type: "interrupt" });
-    if (process.listenerCount(signal) > 0) return;
-    run.endBlocking(undefined, BRIEF_OUTAGE);
-    process.kill(process.pid, signal);
-  };
-  process.once("exit", exiting);
-  // Other listeners may count those that are left, to decide whether the process must end.
-  SIGNALS.forEach((signal) => process.prependOnceListener(signal, signalled));
+  if (runs.size === 0) listen();
+  runs.add(run);
   let failure;
   try {
     return await work();
@@ -48,9 +40,34 @@ export async function job<T>(name: string, options: JobOptions, work: () => T | 
   } finally {
     await setImmediate().then(setImmediate); // a signal may have arrived while the work blocked the loop
     await run.end(failure);
-    SIGNALS.forEach((signal) => process.off(signal, signalled));
-    process.off("exit", exiting);
+    runs.delete(run);
+    if (runs.size === 0) stopListening();
   }
+}
+
+/** Those that are under way. They share the listeners, because all must be reported before the process ends. */
+const runs = new Set<Run>();
+
+function listen(): void {
+  process.on("exit", exiting);
+  // Other listeners may count those that are left, to decide whether the process must end.
+  SIGNALS.forEach((signal) => process.prependOnceListener(signal, signalled));
+}
+
+function stopListening(): void {
+  process.off("exit", exiting);
+  SIGNALS.forEach((signal) => process.off(signal, signalled));
+}
+
+function exiting(code: number): void {
+  runs.forEach((run) => run.endBlocking(code ? { exit_code: code } : undefined, JOB_FAREWELL));
+}
+
+function signalled(signal: NodeJS.Signals): void {
+  runs.forEach((run) => run.order({ type: "interrupt" }));
+  if (process.listenerCount(signal) > 0) return;
+  runs.forEach((run) => run.endBlocking(undefined, BRIEF_OUTAGE));
+  process.kill(process.pid, signal);
 }
 
 /** The reports of one run. They have their own thread, so that they go on while the work blocks this one. */

@@ -227,7 +227,8 @@ func (s *stage) awaitLog(word string) {
 
 // peer returns the example's worker, or the zero value. The list of peers leaves out the runs of jobs.
 func (s *stage) peer(group string) (p rest.Peer) {
-	response, err := http.Get(s.server + "/v1/peers/" + s.id() + "?group=" + group) //nolint:noctx // the service is local
+	url := s.server + "/v1/peers/" + s.id() + "?group=" + group
+	response, err := http.Get(url) //nolint:noctx // the service is local
 	require.NoError(s.t, err)
 	defer response.Body.Close()
 	if response.StatusCode == http.StatusOK {

@@ -12,8 +12,8 @@ from types import FrameType
 
 # The handlers that we have installed. The user may have replaced one since.
 handlers: dict[signal.Signals, Callable[[int, FrameType | None], None]] = {}
-# The pipes in which jobs record their signals. A child's signals are none of theirs.
-wakeup_fds: set[int] = set()
+# The two ends of the pipe in which jobs record their signals, if any. A child's signals are none of theirs.
+wakeup_pipe: list[int] = []
 
 
 class _Forking(threading.local):
@@ -38,14 +38,15 @@ def _unblock() -> None:
         signal.pthread_sigmask(signal.SIG_UNBLOCK, blocked)
 
 
-def stop_wakeups(ours: set[int]) -> None:
+def stop_wakeups() -> None:
     """An event loop may have taken the wakeups over, and keeps them."""
-    if ours and (current := signal.set_wakeup_fd(-1)) not in ours:
+    if wakeup_pipe and (current := signal.set_wakeup_fd(-1)) not in wakeup_pipe:
         signal.set_wakeup_fd(current)
+    wakeup_pipe.clear()
 
 
 def _reset() -> None:
-    stop_wakeups(wakeup_fds)
+    stop_wakeups()
     for number in _ours():
         signal.signal(number, signal.SIG_DFL)
     _unblock()

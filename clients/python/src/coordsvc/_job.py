@@ -36,22 +36,25 @@ class _Run(Reporting):
         self.interrupted = True
         self.post(self.leave)
 
+    def begin(self) -> None:
+        self.owns_process = in_main_thread()
+        self._left = self.start()
+
+    def end(self, failure: Json | None = None) -> None:
+        if not self.service.forked:
+            # The result of a very short run must not overtake its first heartbeat.
+            concurrent.futures.wait([self.first_answer], timeout=FAREWELL)
+            self.post(lambda: self.finish({"interrupted": True} if self.interrupted else failure))
+            # A signal may have stopped this thread while it holds a lock that the log needs.
+            concurrent.futures.wait([self._left], timeout=BRIEF_OUTAGE + FAREWELL if self.interrupted else None)
+
 
 @contextlib.contextmanager
 def _reported(run: _Run) -> Iterator[None]:
-    def end(failure: Json | None) -> None:
-        if not run.service.forked:
-            # The result of a very short run must not overtake its first heartbeat.
-            concurrent.futures.wait([run.first_answer], timeout=FAREWELL)
-            run.post(lambda: run.finish({"interrupted": True} if run.interrupted else failure))
-            # A signal may have stopped this thread while it holds a lock that the log needs.
-            concurrent.futures.wait([left], timeout=BRIEF_OUTAGE + FAREWELL if run.interrupted else None)
-
-    run.owns_process = in_main_thread()
-    left = run.start()
+    run.begin()
     failure = None
     try:
-        with noticing_sigterm(run.interrupt, lambda: end(None)):
+        with noticing_sigterm(run):
             yield
     except KeyboardInterrupt:
         run.interrupt()
@@ -60,7 +63,7 @@ def _reported(run: _Run) -> Iterator[None]:
         failure = describe_failure(error)
         raise
     finally:
-        end(failure)
+        run.end(failure)
 
 
 class Job:
