@@ -147,7 +147,8 @@ func tiers() []tier {
 		{
 			name: "clients", needs: clients,
 			inputs: "client clients internal/agent internal/cli/workercheck openapi.yaml deploy/examples " +
-				"test/e2e/clients test/e2e/faults docs/integrate/frameworks.md docs/integrate/eventsource.md",
+				"test/e2e/clients test/e2e/faults docs/integrate/frameworks.md docs/integrate/eventsource.md " +
+				"docs/workers/go.md",
 			stages: []stage{
 				{name: "python", target: "lint-python"},
 				{
