@@ -56,6 +56,8 @@ type Rollout struct {
 
 	// ReplacedAt is when a run last ended on an old version, or zero.
 	ReplacedAt time.Time `json:"replaced_at,omitzero"`
+	// LastSignAt is when its last worker was last heard, which is before LostAt if that worker has timed out.
+	LastSignAt time.Time `json:"last_sign_at,omitzero"`
 	// FirstDrainAt is the first drain whose work the new version took over, if that began before BeganAt.
 	FirstDrainAt time.Time `json:"first_drain_at,omitzero"`
 	// Left says why the rollout ended without completing.

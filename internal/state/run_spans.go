@@ -20,6 +20,8 @@ func (d *Draft) RunSpans(group, sub string) []RunSpan {
 	} else {
 		spans = append(d.watchedSpans(group, sub), d.placedSpans(group, sub)...)
 	}
+	// Only the leader that has seen the clock step back can correct the history from before.
+	spans = slices.DeleteFunc(spans, func(s RunSpan) bool { return s.To.Sub(d.Now) > SteadyAfter })
 	slices.SortFunc(spans, func(a, b RunSpan) int { return a.From.Compare(b.From) })
 	return spans
 }

@@ -263,9 +263,10 @@ func applyVerdict(d *state.Draft, r *state.Rollout, changes []state.RunChange) {
 		failFor(d, r, state.FaultNoWork)
 	}
 	if j.hasWorkers() {
-		r.LostAt = time.Time{}
-	} else {
-		r.LostAt = cmp.Or(r.LostAt, d.Now.UTC())
+		r.LostAt, r.LastSignAt = time.Time{}, time.Time{}
+	} else if r.LostAt.IsZero() {
+		r.LostAt = d.Now.UTC()
+		r.LastSignAt = lastSignOf(d, r)
 	}
 	// After a failover, the workers first need time to reach the new leader.
 	mayReturn := j.hasWorkers() || j.streak.IsLoop() || d.Now.Before(d.QuietUntil)
@@ -297,7 +298,7 @@ func abandonRollout(d *state.Draft, r *state.Rollout, reason string) {
 	if !r.FailingSince.IsZero() {
 		end = state.RolloutFailing
 	}
-	endRollout(d, r, end, lastSignOf(d, r))
+	endRollout(d, r, end, cmp.Or(r.LastSignAt, r.LostAt, d.Now.UTC()))
 }
 
 // lastSignOf returns when the last worker of a rollout was last heard. A crash is noticed only by its timeout.
@@ -307,7 +308,7 @@ func lastSignOf(d *state.Draft, r *state.Rollout) time.Time {
 			return crash.EndedAt
 		}
 	}
-	return cmp.Or(r.LostAt, d.Now.UTC())
+	return r.LostAt
 }
 
 func endRollout(d *state.Draft, r *state.Rollout, end state.RolloutEnd, at time.Time) {

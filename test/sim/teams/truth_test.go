@@ -158,8 +158,11 @@ func (d *day) countedStops(r reading) (counted []countedStop) {
 			uncounted[a.name] = d.stopsOf(a.name, r)
 		}
 		taken := d.stopsUnder(a, uncounted[a.name], r)
-		for _, stop := range taken {
+		for i, stop := range taken {
 			counted = append(counted, countedStop{stop, a})
+			if r.isLongest && stop.to.Equal(a.to) { // the next stop may date from a heartbeat before this alarm's end
+				taken[i].to = model.Later(stop.from, stop.to.Add(-r.margin))
+			}
 		}
 		uncounted[a.name] = without(uncounted[a.name], taken...)
 	}
