@@ -142,8 +142,13 @@ func (d *day) spanOf(r *reportedIncident, shortest, longest reading) (beginning,
 
 func (d *day) stopsIn(r *reportedIncident, by reading) (span period, found bool) {
 	span.from = never
-	for _, s := range d.countedStops(by) {
-		if s.alarm.incident == r.id {
+	all := d.countedStops(by)
+	for _, s := range all {
+		// A stop that goes on under another incident's alarm has still begun earlier.
+		goesOn := func(next countedStop) bool {
+			return next.alarm.incident == r.id && next.alarm.name == s.alarm.name && next.alarm.from.Equal(s.alarm.to)
+		}
+		if s.alarm.incident == r.id || by.isLongest && slices.ContainsFunc(all, goesOn) {
 			span, found = period{model.Earlier(span.from, s.from), model.Later(span.to, s.to)}, true
 		}
 	}

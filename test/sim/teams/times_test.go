@@ -95,6 +95,22 @@ func TestIncidents_KeepTheirLengthIfTheClockStepsBeforeTheAlarm(t *testing.T) {
 	})
 }
 
+func TestIncidents_KeepTheirLengthIfTheHistoryLiesInTheFuture(t *testing.T) {
+	t.Parallel()
+	playScript(t, func(x *script) {
+		x.runAll(1, ownWork)
+		keepsCrashing(2, 20*time.Second, 2*time.Minute)(x)
+		x.service.clock.stepSeconds.Add(-3600)
+		time.Sleep(time.Minute)
+		x.service.stop(0, false)
+		x.service.start(x.t.Context(), 0)
+		time.Sleep(15 * time.Minute)
+		keepsCrashing(1, 2*time.Minute, 5*time.Minute)(x)
+		require.Len(t, x.incidents(), 1)
+		assert.InDelta(t, 120, x.incidents()[0].Length.Seconds(), 5)
+	})
+}
+
 func TestIncidents_NameOnlyTheirOwnWorkers(t *testing.T) {
 	t.Parallel()
 	for name, trouble := range map[string]func(x *script, id string){
@@ -144,6 +160,23 @@ func TestRollouts_ACrashIsNotTheBeginningOfTheNextDeploy(t *testing.T) {
 		all, err := x.reader().Rollouts(group)
 		require.NoError(t, err)
 		assert.WithinDuration(t, deployedAt, all[0].Start(), time.Second)
+	})
+}
+
+func TestRollouts_EndWithTheLastHeartbeatOfAWorkerThatIsForgotten(t *testing.T) {
+	t.Parallel()
+	playScript(t, func(x *script) {
+		x.runAll(1, ownWork)
+		x.run("canary", "v2")
+		time.Sleep(21 * time.Second)
+		x.kill(20*time.Second, "canary")
+		x.do(func(ctx context.Context, r *replica) error {
+			return r.RemovePeer(ctx, model.PeerKey{Group: group, InstanceID: "canary"})
+		})
+		time.Sleep(15 * time.Minute)
+		all, err := x.reader().Rollouts(group)
+		require.NoError(t, err)
+		assert.InDelta(t, 20, tookOf(&all[0]).Seconds(), 1)
 	})
 }
 

@@ -176,7 +176,8 @@ func (d *day) stopsUnder(a *heldAlarm, stops []period, r reading) (taken []perio
 		if !stop.from.Before(a.to) {
 			continue
 		}
-		isRest := slices.ContainsFunc(d.unwanted, stop.overlaps) || stop.length() >= 10*time.Minute
+		isRest := slices.ContainsFunc(d.unwanted, stop.overlaps) || stop.length() >= 10*time.Minute ||
+			d.ScalesToZero && d.DismissAfter > 0 && stop.length() >= d.DismissAfter
 		if stop.to.Before(a.from) && (began.Sub(stop.to) >= state.SteadyAfter || !r.isLongest && (isRest || isJob)) {
 			break
 		}
