@@ -1,13 +1,11 @@
 import { once } from "node:events";
-import { existsSync } from "node:fs";
 import { setImmediate } from "node:timers/promises";
-import { fileURLToPath } from "node:url";
-import { getCallSites } from "node:util";
-import { MessageChannel, Worker as Thread } from "node:worker_threads";
+import { MessageChannel } from "node:worker_threads";
+import { awaitLatch, newLatch, onExit, startThread } from "./exit.js";
 import { type Notice, type Order, reportRun, type RunData } from "./job-reports.js";
 import { BRIEF_OUTAGE, identify, JOB_FAREWELL, type MemberOptions } from "./member.js";
 import { describeFailure, type Failure } from "./reason.js";
-import { Service } from "./service.js";
+import { addressOf, Service } from "./service.js";
 
 export interface JobOptions extends Omit<MemberOptions, "drain"> {
   /** Seconds within which the next run must begin, up to 40 days. */
@@ -29,11 +27,14 @@ export async function job<T>(name: string, options: JobOptions, work: () => T | 
     throw new RangeError(`nextRunWithin is ${options.nextRunWithin}; give seconds, up to 40 days`);
   if (!name.trim()) throw new RangeError("the job has no name");
   const run = new Run(name, options);
-  if (runs.size === 0) listen();
+  if (runs.size === 0) stopListening = listen();
   runs.add(run);
+  const { exitCode } = process;
   let failure;
   try {
-    return await work();
+    const result = await work();
+    if (process.exitCode !== exitCode && Number(process.exitCode)) failure = { exit_code: Number(process.exitCode) };
+    return result;
   } catch (error) {
     failure = describeFailure(error);
     throw error;
@@ -47,20 +48,16 @@ export async function job<T>(name: string, options: JobOptions, work: () => T | 
 
 /** Those that are under way. They share the listeners, because all must be reported before the process ends. */
 const runs = new Set<Run>();
+let stopListening = (): void => {};
 
-function listen(): void {
-  process.on("exit", exiting);
+function listen(): () => void {
+  const forgetExit = onExit((failure) => runs.forEach((run) => run.endBlocking(failure, JOB_FAREWELL)));
   // Other listeners may count those that are left, to decide whether the process must end.
   SIGNALS.forEach((signal) => process.prependOnceListener(signal, signalled));
-}
-
-function stopListening(): void {
-  process.off("exit", exiting);
-  SIGNALS.forEach((signal) => process.off(signal, signalled));
-}
-
-function exiting(code: number): void {
-  runs.forEach((run) => run.endBlocking(code ? { exit_code: code } : undefined, JOB_FAREWELL));
+  return () => {
+    forgetExit();
+    SIGNALS.forEach((signal) => process.off(signal, signalled));
+  };
 }
 
 function signalled(signal: NodeJS.Signals): void {
@@ -74,30 +71,30 @@ function signalled(signal: NodeJS.Signals): void {
 class Run {
   readonly #channel = new MessageChannel();
   readonly #closed = once(this.#channel.port1, "close");
-  readonly #ended = new Int32Array(new SharedArrayBuffer(4));
+  readonly #ended = newLatch();
   readonly #hasThread: boolean;
 
   constructor(name: string, options: JobOptions) {
     const service = new Service(options);
-    const { group, url, token, tokenFile, caFile, labels, nextRunWithin } = options;
+    const { labels, nextRunWithin } = options;
     const { port1, port2: port } = this.#channel;
     const data: RunData = {
-      options: { group, url, token, tokenFile, caFile, labels: { ...labels }, nextRunWithin, serves: name },
+      options: { ...addressOf(options), labels: { ...labels }, nextRunWithin, serves: name },
       identity: identify(service, options),
       port,
+      began: process.hrtime.bigint(),
       ended: this.#ended,
     };
     port1.on("message", (notice: Notice) =>
       notice.type === "drain" ? process.kill(process.pid, "SIGTERM") : service.logger.warn(notice.message),
     );
-    const file = fileOfReports();
-    this.#hasThread = existsSync(file); // a bundler leaves it behind
-    if (!this.#hasThread) {
-      void reportRun(data);
-      return;
-    }
-    const thread = new Thread(file, { workerData: { coordsvcRun: data }, transferList: [port], execArgv: [] });
-    thread.on("error", (error) => service.logger.warn("the run cannot be reported", error));
+    const thread = startThread("job-reports.js", { coordsvcRun: data }, [port]);
+    this.#hasThread = thread !== undefined;
+    if (!thread) void reportRun(data);
+    thread?.on("error", (error) => service.logger.warn("the run cannot be reported", error));
+    // Work that waits for nothing must end the process, as it would without us.
+    thread?.unref();
+    port1.unref();
   }
 
   order(order: Order): void {
@@ -105,19 +102,14 @@ class Run {
   }
 
   async end(failure: Failure | undefined): Promise<void> {
-    this.order({ type: "end", failure });
+    this.#channel.port1.ref();
+    this.order({ type: "end", failure, at: process.hrtime.bigint() });
     await this.#closed;
   }
 
   /** For a process that is about to end. */
   endBlocking(failure: Failure | undefined, seconds: number): void {
-    this.order({ type: "end", failure });
-    if (this.#hasThread) Atomics.wait(this.#ended, 0, 0, (seconds + 1) * 1000);
+    this.order({ type: "end", failure, at: process.hrtime.bigint() });
+    if (this.#hasThread) awaitLatch(this.#ended, seconds + 1);
   }
-}
-
-/** This module is also compiled to CommonJS, which has no import.meta. */
-function fileOfReports(): string {
-  const own = getCallSites(1, { sourceMap: false })[0]?.scriptName ?? "";
-  return (own.startsWith("file:") ? fileURLToPath(own) : own).replace(/[^/\\]*$/, "job-reports.js");
 }

@@ -123,6 +123,9 @@ export abstract class Member {
   nextRunWithin: number | undefined;
   /** Whether the run was asked to stop, so that its process must end soon. */
   interrupted = false;
+  /** When the work began, and when it ended if that was before this thread learnt of it. */
+  began = clock();
+  endedAt: number | undefined;
   protected metadata: object | undefined;
   protected readonly service: Service;
   protected readonly drain: number;
@@ -131,7 +134,6 @@ export abstract class Member {
   protected failures = 0;
   protected announcementFailed = false;
   protected leavingSince: number | undefined;
-  readonly #began = clock();
   readonly #who: { group: string; instance_id: string; incarnation: string };
   readonly #labels: object;
   readonly #lifeline: Lifeline;
@@ -325,6 +327,27 @@ export abstract class Member {
     beat.due = now + (this.failures > 1 ? this.#beforeDeadlines(wait, now) : SPACING);
   }
 
+  /** The shutdown notification of a worker that is leaving. */
+  notification(): object {
+    const [now, finished] = [clock(), this.idle()];
+    const since = this.leavingSince ?? now;
+    const run = finished &&
+      this.nextRunWithin && {
+        next_run_within_seconds: this.nextRunWithin,
+        began_seconds_ago: now - this.began,
+        stopped_seconds_ago: now - Math.min(since, this.endedAt ?? since),
+      };
+    return {
+      ...this.#who,
+      intent: this.intent,
+      drain_timeout_seconds: finished ? 0 : Math.max(0, since + this.drain - now),
+      finished,
+      subscriptions: this.#notice.subscriptions,
+      metadata: this.metadata,
+      ...run,
+    };
+  }
+
   #depart(now: number): number {
     const notice = this.#notice;
     if (this.leavingSince === undefined) return Infinity;
@@ -349,26 +372,14 @@ export abstract class Member {
       this.service.logger.warn("coordsvc did not take the last notification; it will wait for the heartbeat timeout");
       this.#ended.abort();
     } else if (!notice.open && now >= notice.due) {
-      const left = finished ? 0 : Math.max(0, this.leavingSince + this.drain - now);
-      const body = { intent: this.intent, drain_timeout_seconds: left, finished, subscriptions: notice.subscriptions };
       Object.assign(notice, { open: true, due: Infinity });
       const timeout = finished ? this.service.farewellTimeout : undefined;
-      const period = finished ? this.nextRunWithin : undefined;
-      const run = period && {
-        next_run_within_seconds: period,
-        began_seconds_ago: clock() - this.#began,
-        stopped_seconds_ago: clock() - this.leavingSince,
-      };
       void this.service
-        .call(
-          "/v1/shutdowns",
-          { ...this.#who, ...body, ...run, metadata: this.metadata },
-          { timeout, signal: this.#ended.signal },
-        )
+        .call("/v1/shutdowns", this.notification(), { timeout, signal: this.#ended.signal })
         .then(
           () => finished && this.#ended.abort(),
           (error: Error) => {
-            if (period && error instanceof Refused) {
+            if (finished && this.nextRunWithin && error instanceof Refused) {
               this.service.logger.warn(`coordsvc refused the run's result: ${error.message}`);
               this.#ended.abort();
             }

@@ -25,6 +25,15 @@ export interface Options {
   logger?: { warn(message: string, error?: unknown): void };
 }
 
+/** The options with which another thread reaches the same service. They can be cloned. */
+export const addressOf = ({ group, url, token, tokenFile, caFile }: Options): Options => ({
+  group,
+  url,
+  token,
+  tokenFile,
+  caFile,
+});
+
 interface Call {
   /** For a request with a body. Default: POST. */
   method?: string;

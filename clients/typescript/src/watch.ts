@@ -1,3 +1,5 @@
+import { onExit } from "./exit.js";
+import { notifyAtExit } from "./last-notice.js";
 import { listOf, type MemberOptions } from "./member.js";
 import { describeFailure } from "./reason.js";
 import { Worker } from "./worker.js";
@@ -33,6 +35,7 @@ export async function watch(
     worker.drain();
   };
   signals.forEach((name) => process.on(name, signalled));
+  const forgetExit = onExit((cause) => notifyAtExit(options, worker.lastNotification(cause)));
   let failure;
   try {
     await worker.awaitFirstHeartbeat();
@@ -43,6 +46,7 @@ export async function watch(
     failure = describeFailure(error);
     throw error;
   } finally {
+    forgetExit();
     await worker.finish(failure).catch(() => {}); // a refusal is on its way to the caller already
     restore();
   }

@@ -145,6 +145,12 @@ export class Worker {
   }
 
   /** @internal */
+  lastNotification(failure: Failure | undefined): object {
+    this.#member.finish(failure);
+    return this.#member.notification();
+  }
+
+  /** @internal */
   async finish(failure: Failure | undefined): Promise<void> {
     this.#member.finish(failure);
     await this.#left;

@@ -31,7 +31,12 @@ describe("job", () => {
   for (const [work, result] of [
     ["process.exit(0)", "succeeded"],
     ["process.exit(3)", "failed"],
-    ["process.on('SIGTERM', () => process.exit(0)), process.kill(process.pid), new Promise(() => {})", "interrupted"],
+    ["process.exitCode = 3", "failed"],
+    ["new Promise(() => {})", "failed"],
+    [
+      "process.on('SIGTERM', () => process.exit(0)), process.kill(process.pid), timers.promises.setTimeout(1e6)",
+      "interrupted",
+    ],
   ]) {
     test(`has ${result} in CommonJS after ${work}`, async (t) => {
       const service = await serve(t);
