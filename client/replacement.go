@@ -141,7 +141,7 @@ func (w *Worker) AwaitReplacements(ctx context.Context) {
 }
 
 func (w *Worker) logStartWithoutResponse(ctx context.Context) {
-	if ctx.Err() == nil {
+	if ctx.Err() == nil && refusalOf(w.Snapshot().Err) == nil { // a refusal has its own warning
 		w.opts.Logger.Warn("starting without a response from coordsvc; a replacement may still run the same work",
 			"error", w.Snapshot().Err)
 	}

@@ -53,6 +53,18 @@ def test_job_is_interrupted_by_sigterm_which_keeps_its_effect(service, python, b
     assert last_run(service)["result"] == "interrupted"
 
 
+def test_job_that_sleeps_is_stopped_by_a_drain(service, python):
+    program = python("""
+        import time, coordsvc
+        with coordsvc.job("backup", next_run_within=3600, instance_id="a"):
+            time.sleep(600)
+    """)
+    eventually(lambda: service.call("/v1/groups")["total"] == 1)
+    service.call("/v1/peers/a/directives", {"type": "drain"})
+    assert program.wait() == -signal.SIGTERM
+    assert last_run(service)["result"] == "interrupted"
+
+
 def test_job_is_not_interrupted_by_the_signal_of_a_forked_child(service, python):
     python("""
         import os, signal, warnings, coordsvc
@@ -79,11 +91,11 @@ def test_job_awaits_the_coroutine_function_that_it_decorates(service):
     @coordsvc.job("backup", next_run_within=3600, url=service.url)
     async def back_up():
         await asyncio.sleep(0)
-        raise OSError("disk\nfull")
+        raise ExceptionGroup("tasks", [OSError("disk\nfull")])
 
-    with pytest.raises(OSError, match="full"):
+    with pytest.raises(ExceptionGroup):
         asyncio.run(back_up())
-    assert last_run(service)["stderr"].startswith("OSError: disk full (test_job.py:")
+    assert last_run(service)["stderr"] == "OSError: disk full"
 
 
 def test_job_repeats_its_result_through_an_outage(service, network):

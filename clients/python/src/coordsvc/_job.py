@@ -4,8 +4,8 @@ import concurrent.futures
 import contextlib
 import functools
 import inspect
-import os
 import signal
+import threading
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from types import TracebackType
 from typing import Any
@@ -30,7 +30,8 @@ class _Run(Reporting):
         is_operators_request = intent == "maintenance" and self.leaving_since is None
         super().leave(intent)
         if is_operators_request and self.owns_process:
-            os.kill(os.getpid(), signal.SIGTERM)
+            # Only a signal to that thread ends its blocking call.
+            signal.pthread_kill(threading.main_thread().ident or 0, signal.SIGTERM)
 
     def interrupt(self) -> None:
         self.interrupted = True

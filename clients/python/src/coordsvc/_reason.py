@@ -12,6 +12,8 @@ MAX_NOTE = 90
 
 def reason_of(error: BaseException) -> str:
     """Returns the type, the message, the place and the last note. The message is shortened first."""
+    while isinstance(error, BaseExceptionGroup):  # its own message has only a count
+        error = error.exceptions[0]
     end = _place(error)
     described = traceback.TracebackException.from_exception(_without_arguments(error), limit=0)
     if notes := getattr(error, "__notes__", None):

@@ -88,10 +88,10 @@ final class Departure {
     if (hasBegun() && !isFinished() && member.work.isIdle()) {
       boolean awaited = member.heartbeats.wereAnswered() && !abrupt;
       giveUpAt = Math.max(now + FAREWELL, awaited ? since + BRIEF_OUTAGE : now);
-      if (!metadata.equals(Job.INTERRUPTED)) {
-        // A scheduler may start no run of a job until this one has exited.
-        giveUpAt = Math.max(giveUpAt, now + Math.min(JOB_FAREWELL, member.nextRunWithin / 4));
-      }
+      // A scheduler may start no run of a job until this one has exited.
+      double ofJob = Math.min(JOB_FAREWELL, member.nextRunWithin / 4);
+      boolean mustExit = metadata.equals(Job.INTERRUPTED);
+      giveUpAt = Math.max(giveUpAt, mustExit ? since + BRIEF_OUTAGE : now + ofJob);
       due = 0;
       if (!member.work.isVacated()) {
         Background.warn("the last checkpoints were not stored; the next owners repeat some work");

@@ -26,9 +26,7 @@ record Graces(double grace, Departure departure, Outbox outbox) {
 
   /** Returns how long watched work may go on in a drain before it is interrupted. */
   static double ofWatchedWork(Departure departure) {
-    return departure.length > USUAL_DRAIN
-        ? departure.length - AFTER_LAST_STEP
-        : Math.min(departure.length, STOP_LIMIT);
+    return Math.max(departure.length - AFTER_LAST_STEP, departure.length / 2);
   }
 
   /** A leaving worker goes on serving until then, if no successor has room. */

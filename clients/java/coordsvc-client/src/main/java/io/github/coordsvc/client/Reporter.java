@@ -260,9 +260,8 @@ public final class Reporter implements AutoCloseable {
      *
      * <p>The work must return when {@link Reporter#isDraining} is true: after SIGTERM, when an
      * operator drains the worker, or, without {@link #onLost}, when another process has taken one
-     * of those subscriptions over. If it still runs after 7 seconds, or near the end of a drain
-     * above 30 seconds, this thread is interrupted. Any other exception is reported as a crash, and
-     * thrown again.
+     * of those subscriptions over. If it still runs 5 seconds before the drain's end, this thread
+     * is interrupted. Any other exception is reported as a crash, and thrown again.
      *
      * @throws RefusedException if the service refuses the first heartbeat
      */

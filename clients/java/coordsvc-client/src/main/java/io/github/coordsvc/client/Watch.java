@@ -69,7 +69,10 @@ final class Watch {
   /** An interrupt closes channels and keeps a Kafka consumer from committing, so it comes last. */
   private void interruptIfLate() {
     Time.awaitAny(Graces.ofWatchedWork(member.departure), thread.ended);
-    thread.interrupt();
+    if (!thread.ended.isDone()) {
+      Background.warn("the drain is nearly over; interrupting the work, which has not returned");
+      thread.interrupt();
+    }
   }
 
   private void leaveAtExit() {
