@@ -100,6 +100,7 @@ func (d *day) findUnknown(f *figure) string {
 			return frozenOrCutOff
 		}
 	}
+	about.to = about.to.Add(slack) // the restart may be what ends it
 	if !d.NewIDs && !d.Incarnation && slices.ContainsFunc(d.workersIn(about), d.restartsUnseen) {
 		return unseenRestart
 	}
@@ -113,11 +114,14 @@ func (d *day) anythingChangesIn(p period) bool {
 	})
 }
 
-// restartsUnseen reports whether a worker has taken its id before the last process under it could time out.
+// restartsUnseen reports whether a worker has taken its id before the last process under it could time out, or
+// after a silence of so many that it looks like a cut.
 func (d *day) restartsUnseen(w *worker) bool {
 	return slices.ContainsFunc(d.workers, func(old *worker) bool {
-		return old != w && old.id == w.id &&
-			(period{old.alive.to, old.missedAt().Add(d.Timeout)}).contains(w.alive.from)
+		others := slices.DeleteFunc(slices.Clone(d.workers),
+			func(o *worker) bool { return !o.crashed || !o.alive.to.Equal(old.alive.to) })
+		return old != w && old.id == w.id && old.alive.from.Before(w.alive.from) && (len(others) >= sharedBy ||
+			(period{old.alive.to, old.missedAt().Add(d.Timeout)}).contains(w.alive.from))
 	})
 }
 
