@@ -173,14 +173,15 @@ func rolloutTable(all []groupRollout) table {
 	for i := range all {
 		r := &all[i]
 		var took, crashes string
+		began := cmp.Or(r.FirstDrainAt, &r.BeganAt)
 		if r.EndedAt != nil {
-			took = lengthText(r.EndedAt.Sub(*cmp.Or(r.FirstDrainAt, &r.BeganAt)).Seconds())
+			took = lengthText(r.EndedAt.Sub(*began).Seconds())
 		}
 		if r.Crashes != nil {
 			crashes = strconv.Itoa(*r.Crashes)
 		}
 		rows = append(rows, []any{
-			r.Group, textOr(r.Version, ""), strings.Join(r.From, ","), r.Verdict, timestamp(&r.BeganAt), took,
+			r.Group, textOr(r.Version, ""), strings.Join(r.From, ","), r.Verdict, timestamp(began), took,
 			lengthText(r.LongestGapSeconds), crashes, rolloutNote(&r.RolloutRecord),
 		})
 	}

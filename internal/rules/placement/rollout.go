@@ -219,14 +219,15 @@ func endRolloutIfOver(d *state.Draft, group string) {
 }
 
 // anyHasLasted reports whether some work has lasted on the new version, or none is meant to run. A version proves
-// nothing by taking over work that is excused, because it was failing before.
+// nothing by taking over work that is excused, because it was failing or down before.
 func anyHasLasted(d *state.Draft, r *state.Rollout, passed func(time.Time) bool) bool {
 	isNeeded := false
 	for _, x := range d.Placements.All(r.Group) {
 		if x.IsWorking() && r.Includes(x.Run.Version, x.Run.StartedAt) && hasLasted(d, r, x, passed) && !x.Failing() {
 			return true
 		}
-		isNeeded = isNeeded || x.Pause == nil && (x.Owned() || x.Streak > 0)
+		isOffered := d.AnyOffer(x.Group, x.Subscription) && d.Wanted(x.Group, x.Subscription)
+		isNeeded = isNeeded || x.Pause == nil && (x.Owned() || x.Streak > 0 || isOffered)
 	}
 	return !isNeeded || r.Unlabelled()
 }

@@ -3,7 +3,6 @@ package placement
 import (
 	"time"
 
-	"github.com/coordsvc/coordsvc/internal/model"
 	"github.com/coordsvc/coordsvc/internal/state"
 )
 
@@ -56,22 +55,21 @@ func OpenGaps(s *state.State, r *state.Rollout, now time.Time) (gaps []state.Wor
 }
 
 // gapOf returns for how long a subscription has not run, as far as that belongs to a rollout. Work that was failing
-// before counts only in a rollback or a repair, and from its beginning, because the failed rollout has the rest.
+// before counts only in a rollback or a repair, and then from the last of its failed runs.
 func gapOf(s *state.State, r *state.Rollout, x *state.Placement, now time.Time) state.WorkGap {
 	gap := state.WorkGap{Subscription: x.Subscription}
-	var notBefore time.Time
-	if before := s.Rollouts.Before(r); before != nil && before.End != state.RolloutComplete &&
-		(x.Failing() || !before.EndedAt.Before(r.BeganAt)) {
-		notBefore = r.BeganAt
-	} else if x.ExemptIn(r.ForFailureRules()) {
+	before := s.Rollouts.Before(r)
+	isRepair := before != nil && (before.End != state.RolloutComplete || s.LogOf(before).Completion != nil) &&
+		(x.Failing() || !before.EndedAt.Before(r.BeganAt))
+	if !isRepair && x.ExemptIn(r.ForFailureRules()) {
 		return gap
 	}
 	for run := range s.Runs.Newest(x.Group, x.Subscription) {
-		if !run.Worked() {
+		if !run.Worked() && (!isRepair || run.ReadyAt.IsZero() || run.EndedAt.After(r.BeganAt)) {
 			continue
 		}
 		if run.LeavesGap() && !s.Workloads.Of(x.Group).IsRest(now.Sub(run.EndedAt)) {
-			gap.Length = max(now.Sub(model.Later(run.EndedAt, notBefore)), 0)
+			gap.Length = max(now.Sub(run.EndedAt), 0)
 		}
 		break
 	}
