@@ -203,6 +203,45 @@ func TestEndRollout_AVersionThatTakesOverFailingWorkMustLast(t *testing.T) {
 	assert.Equal(t, []string{"[v1] to v2: complete"}, c.rollouts())
 }
 
+func TestEndRollout_AVersionThatEndsAnOutageMustLast(t *testing.T) {
+	t.Parallel()
+	c := alone(t, "v1")
+	c.finish("a")
+	c.wait(2 * time.Minute)
+	c.joinAs("v2", "b", "s")
+	c.wait(gatherFor)
+	c.settle()
+	require.Equal(t, []string{"[v1] to v2: "}, c.rollouts())
+	assert.Equal(t, 2*time.Minute+gatherFor, c.rollout().LongestGap)
+	c.wait(2 * time.Minute)
+	c.obey("b")
+	assert.Equal(t, []string{"[v1] to v2: complete"}, c.rollouts())
+}
+
+func TestCountGap_ARollbackCountsFromTheLastFailedRun(t *testing.T) {
+	t.Parallel()
+	c := alone(t, "v1")
+	c.joinAs("v2", "b", "s")
+	c.finish("a")
+	c.settle()
+	c.wait(2 * time.Minute)
+	c.obey("b")
+	require.Equal(t, []string{"[v1] to v2: complete"}, c.rollouts())
+	for range 4 {
+		c.failAndRetry()
+	}
+	c.fail("b", "s")
+	stoppedAt := c.now
+	c.finish("b")
+	c.wait(25 * time.Second)
+	c.joinAs("v1", "c", "s")
+	for !c.record("s").Owned() {
+		c.wait(time.Second)
+	}
+	c.obey("c")
+	assert.Equal(t, c.now.Sub(stoppedAt), c.rollout().LongestGap)
+}
+
 func TestJudgeVersion_ALoopOfLongRunsFailsACompleteRollout(t *testing.T) {
 	t.Parallel()
 	for lasts, want := range map[time.Duration]bool{70 * time.Second: true, time.Second: false} {

@@ -127,7 +127,7 @@ func (p *screen) deployMoments(r *query.Incident) (moments []moment) {
 			if one.End != "" {
 				moments = append(moments, moment{
 					model.Later(one.EndedAt, one.MovedAt),
-					nodeOf("The deploy ended"),
+					nodeOf(pick(one.RolledBack, "The new version was last heard", "The deploy ended")),
 					all(link, sentence(one.Phrase), subline(sentence(one.Detail))),
 				})
 			}
