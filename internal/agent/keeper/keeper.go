@@ -58,6 +58,7 @@ type keeper struct {
 	orders              chan signalRequest
 	exits, terminations chan os.Signal
 	fuse                deadMansSwitch
+	terminal            terminal
 	// stderr is nil without Spec.KeepStderr.
 	stderr *tee
 
@@ -95,12 +96,12 @@ func (k *keeper) run() {
 	k.catchSignals()
 	signal.Notify(k.exits, syscall.SIGCHLD)
 	adoptOrphans()
-	terminal := findTerminal(!k.spec.Recycle) // a program that exits with 0 on Ctrl-C would only be started again
+	k.terminal = findTerminal(!k.spec.Recycle) // a program that exits with 0 on Ctrl-C would only be started again
 	var last report
 	for last == (report{}) {
-		last = k.runOnce(terminal)
+		last = k.runOnce()
 	}
-	terminal.giveBack()
+	k.terminal.giveBack()
 	k.fuse.arm(0, 0) // it would hit what a job has left in its process group
 	if k.stderr != nil && last.Ended != nil {
 		last.Ended.Stderr = k.stderr.finish()
@@ -120,9 +121,9 @@ func (k *keeper) catchSignals() {
 }
 
 // runOnce runs the program to its end. It returns the last report, or an empty one if the program must start again.
-func (k *keeper) runOnce(t terminal) report {
+func (k *keeper) runOnce() report {
 	next := time.After(RecycleEvery)
-	if err := k.start(t); err != nil {
+	if err := k.start(); err != nil {
 		errno, _ := errors.AsType[syscall.Errno](err)
 		return report{Failed: max(errno, 1)}
 	}
@@ -139,7 +140,7 @@ func (k *keeper) runOnce(t terminal) report {
 	return report{Ended: k.exit}
 }
 
-func (k *keeper) start(t terminal) (err error) {
+func (k *keeper) start() (err error) {
 	k.exit = nil
 	k.sent = 0
 	k.stopAt = time.Time{}
@@ -154,7 +155,7 @@ func (k *keeper) start(t terminal) (err error) {
 		files[syscall.Stderr] = k.stderr.in.Fd()
 	}
 	attributes := &syscall.ProcAttr{
-		Env: k.spec.Environ, Files: files, Sys: &syscall.SysProcAttr{Setpgid: true, Foreground: t.owned},
+		Env: k.spec.Environ, Files: files, Sys: &syscall.SysProcAttr{Setpgid: true, Foreground: k.terminal.owned},
 	}
 	k.pid, err = syscall.ForkExec(k.spec.Path, k.spec.Args, attributes) //nolint:gosec // what it is for
 	if errors.Is(err, syscall.ENOEXEC) {
@@ -182,6 +183,9 @@ func (k *keeper) awaitEnd() {
 				k.orders = nil
 				o = k.onAgentDeath()
 			}
+			if o.Signal == syscall.SIGCONT {
+				k.terminal.resume(k.pid)
+			}
 			k.handleSignalRequest(o)
 		}
 	}
@@ -207,7 +211,7 @@ func (k *keeper) nextTimer() <-chan time.Time {
 func (k *keeper) reap() bool {
 	for collected := false; ; collected = true {
 		var status syscall.WaitStatus
-		switch pid, err := syscall.Wait4(-1, &status, syscall.WNOHANG, nil); {
+		switch pid, err := syscall.Wait4(-1, &status, syscall.WNOHANG|syscall.WUNTRACED, nil); {
 		case errors.Is(err, syscall.ECHILD):
 			left := hasSurvivors(k.pid)
 			if left {
@@ -219,6 +223,10 @@ func (k *keeper) reap() bool {
 				k.continueStop()
 			}
 			return true
+		case status.Stopped():
+			if pid == k.pid && status.StopSignal() == syscall.SIGTSTP && k.terminal.owned {
+				k.terminal.suspend(pid)
+			}
 		case pid == k.pid && k.exit == nil:
 			k.firstEnded(status)
 		}

@@ -12,9 +12,9 @@ if pid == 0:
 signal.alarm(60)
 
 
-def ask(line: str, answer: str) -> None:
+def ask(line: str, answer: str, end: bytes = b"\n") -> None:
     """Type a line, and wait for the answer. The line's own echo must not contain that."""
-    os.write(terminal, line.encode() + b"\n")
+    os.write(terminal, line.encode() + end)
     shown = b""
     while answer.encode() not in shown:
         shown += os.read(terminal, 4096)
@@ -36,6 +36,11 @@ for prefix in "", f"{agent} --":
     os.write(terminal, b"\x03")
     ask("", "trapped")
     ask("echo code $?", "code 5")
+# Ctrl-Z suspends the program and the agent, and fg resumes both.
+ask(f"{agent} -- sh -c 'echo up$((5+1)); read word; echo got $word'", "up6")
+ask("", "Stopped", end=b"\x1a")
+ask("fg", "read word")
+ask("six", "got six")
 # Without a controlling terminal, the program starts all the same.
 detach = f"'{sys.executable}' -c 'import subprocess, sys; subprocess.run(sys.argv[1:], start_new_session=True)'"
 ask(f"{detach} {agent} -- sh -c 'echo up$((3+1))'", "up4")
