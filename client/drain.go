@@ -47,7 +47,7 @@ func (w *Worker) drain(life context.Context, ended <-chan struct{}) {
 		s.failure = err
 	})
 	close(workEnded)
-	if _, isReturned := errors.AsType[badEnd](err); err != nil && !isReturned {
+	if _, isReturned := errors.AsType[workError](err); err != nil && !isReturned {
 		w.opts.Logger.Warn("the work ended with an error", "instance_id", w.InstanceID(), "error", err)
 	}
 	w.farewellBy = time.Now().Add(w.finalMessageWindow(began, departure))

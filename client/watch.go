@@ -43,7 +43,7 @@ func Watch(ctx context.Context, o Options, work func(ctx context.Context, w *Wor
 		return seen.Err
 	}
 	return r.do(ctx, func(working context.Context) error {
-		if ctx.Err() != nil || isClosed(r.Draining()) {
+		if isClosed(ctx.Done()) || isClosed(r.Draining()) {
 			return nil
 		}
 		err := work(working, r.Worker)
@@ -100,7 +100,7 @@ func (r *reportedRun) do(ctx context.Context, work func(context.Context) error) 
 	defer context.AfterFunc(r.staying, cancel)()
 	defer func() {
 		cause := recover()
-		end := badEnd{cause: err, interrupted: r.opts.NextRunWithin > 0 && working.Err() != nil}
+		end := workError{cause: err, interrupted: r.opts.NextRunWithin > 0 && working.Err() != nil}
 		if cause != nil {
 			end.cause = fmt.Errorf("panic: %v", cause)
 		}
@@ -126,14 +126,14 @@ func (r *reportedRun) end(failure error) {
 	<-r.Done()
 }
 
-// badEnd is the end of work that has failed, or of a job that was asked to stop.
-type badEnd struct {
+// workError says that the work has failed, or that a job was asked to stop.
+type workError struct {
 	// cause may be nil if the job was interrupted.
 	cause       error
 	interrupted bool
 }
 
-func (e badEnd) Error() string {
+func (e workError) Error() string {
 	if e.interrupted {
 		return "the run was interrupted"
 	}
@@ -141,7 +141,7 @@ func (e badEnd) Error() string {
 }
 
 // Metadata has the keys with which the agent describes its program's end.
-func (e badEnd) Metadata() map[string]any {
+func (e workError) Metadata() map[string]any {
 	if e.interrupted {
 		return map[string]any{"interrupted": true}
 	}
@@ -149,4 +149,4 @@ func (e badEnd) Metadata() map[string]any {
 }
 
 // Finished tells the worker that no work is left running.
-func (badEnd) Finished() bool { return true }
+func (workError) Finished() bool { return true }
