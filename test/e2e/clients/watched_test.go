@@ -145,6 +145,7 @@ func (s *stage) jobIsInterrupted(ask func(s *stage, group string)) {
 	})
 	s.release()
 	s.exitCode()
+	s.awaitLog("ends") // the piece may outlive its job, and must not write while its directory is removed
 	assert.Equal(s.t, "interrupted", s.onlyRun().Result)
 }
 
