@@ -164,7 +164,7 @@ chaos: # The timed tier in full: ten failovers of each kind, a minute of outage;
 faults: # All clients under random faults, from 20 seeds, and planted defects; FAULTS_START=N FAULTS_SEEDS=1 for one again
 	scripts/install nodejs npm default-jdk-headless haproxy postgresql consul etcd redis-server maven zookeeper node python
 	TIMED=yes FAULTS_SEEDS=$${FAULTS_SEEDS:-20} FAULTS_SECONDS=$${FAULTS_SECONDS:-120} \
-	  $(GO) test -tags clients,faults -count=1 -v -parallel 4 -timeout 0 ./test/e2e/faults
+	  $(GO) test -tags clients,faults -count=1 -v -timeout 0 ./test/e2e/faults
 
 .PHONY: agent-cycles
 agent-cycles: # The agent in full: 1,000 starts and stops without a lost signal, a minute of its memory
