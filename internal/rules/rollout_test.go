@@ -218,6 +218,23 @@ func TestEndRollout_AVersionThatEndsAnOutageMustLast(t *testing.T) {
 	assert.Equal(t, []string{"[v1] to v2: complete"}, c.rollouts())
 }
 
+func TestMeasure_ALoopOfShortRunsBeginsWithItsFirstFailure(t *testing.T) {
+	t.Parallel()
+	c := alone(t, "v1")
+	c.wait(2 * time.Minute)
+	c.joinAs("v2", "b", "s")
+	c.finish("a")
+	c.settle()
+	failedAt := c.now.Add(4 * time.Second)
+	for range 8 {
+		c.wait(4 * time.Second)
+		c.failAndRetry()
+	}
+	outage := c.draft.Outages.Of(model.DefaultGroup, "s")
+	require.True(t, outage.Raised())
+	assert.WithinDuration(t, failedAt, outage.Since, time.Second)
+}
+
 func TestCountGap_ARollbackCountsFromTheLastFailedRun(t *testing.T) {
 	t.Parallel()
 	c := alone(t, "v1")

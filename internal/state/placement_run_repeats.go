@@ -15,8 +15,9 @@ type Repeats struct {
 	Token     uint64    `json:"token"`
 	GrantedAt time.Time `json:"granted_at"`
 	Detail    string    `json:"detail,omitempty"`
-	// RanFor adds up the time for which the earlier runs have done the work.
-	RanFor time.Duration `json:"ran_for_ns,omitempty"`
+	// RanFor adds up the time for which the earlier runs have done the work. The last of them ended at RanUntil.
+	RanFor   time.Duration `json:"ran_for_ns,omitempty"`
+	RanUntil time.Time     `json:"ran_until,omitzero"`
 }
 
 // Series returns the run's Repeats, or those of a single run.
@@ -50,6 +51,7 @@ func (r *Run) Absorb(previous *Run) {
 	series.RanFor += r.Series().RanFor
 	if previous.hasRun() {
 		series.RanFor += previous.EndedAt.Sub(previous.ReadyAt)
+		series.RanUntil = previous.EndedAt
 	}
 	r.Repeats = &series
 }

@@ -89,6 +89,21 @@ func (d *Draft) spansOfGroup(group string) (spans []RunSpan) {
 	return spans
 }
 
+// spans spreads the earlier runs of a series evenly over its time, because the history has only their sum.
+func (r Repeats) spans() (spans []RunSpan) {
+	const most = 100
+	if r.RanFor == 0 {
+		return nil
+	}
+	n := min(r.Count-1, most)
+	length := r.RanFor / time.Duration(n)
+	gap := (r.RanUntil.Sub(r.GrantedAt) - r.RanFor) / time.Duration(max(n-1, 1))
+	for to := r.RanUntil; len(spans) < n; to = to.Add(-length - gap) {
+		spans = append(spans, RunSpan{to.Add(-length), to})
+	}
+	return spans
+}
+
 func (d *Draft) placedSpans(group, sub string) (spans []RunSpan) {
 	x := d.Placements.LookUp(group, sub)
 	if x == nil || x.Token == 0 {
@@ -98,9 +113,8 @@ func (d *Draft) placedSpans(group, sub string) (spans []RunSpan) {
 		if run.hasRun() {
 			spans = append(spans, d.corrected(record, RunSpan{run.ReadyAt, run.EndedAt}))
 		}
-		if earlier := run.Series(); earlier.RanFor > 0 { // the history has only their sum
-			from := earlier.GrantedAt
-			spans = append(spans, d.corrected(record, RunSpan{from, from.Add(earlier.RanFor)}))
+		for _, earlier := range run.Series().spans() {
+			spans = append(spans, d.corrected(record, earlier))
 		}
 	}
 	for run := range d.Runs.Newest(group, sub) {

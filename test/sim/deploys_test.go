@@ -45,6 +45,7 @@ func TestJudgeRollout_RandomBadDeploysOfPlacedWork(t *testing.T) {
 			f.spawn(fmt.Sprint("w", i), "old")
 		}
 		story := fmt.Sprintf("seed %d: %+v", seed, d)
+		t.Log(story)
 		w := f.watch(d.trouble())
 		d.playUntilRollback(w, dice, story)
 		w.scripts = nil
